@@ -55,6 +55,18 @@
             <artifactId>raft-coordination</artifactId>
         </dependency>
         <dependency>
+            <!-- For the launcher. Its libraries must stay off the measured class path. -->
+            <groupId>dev.lockstep</groupId>
+            <artifactId>benchmarks</artifactId>
+            <version>${project.version}</version>
+            <exclusions>
+                <exclusion>
+                    <groupId>*</groupId>
+                    <artifactId>*</artifactId>
+                </exclusion>
+            </exclusions>
+        </dependency>
+        <dependency>
             <groupId>org.apache.curator</groupId>
             <artifactId>curator-recipes</artifactId>
             <version>${curator.version}</version>

@@ -38,10 +38,7 @@ public final class GroupsBenchmark {
         int groups = arguments.length > 1 ? Integer.parseInt(arguments[1]) : 10_000;
         int active = arguments.length > 2 ? Integer.parseInt(arguments[2]) : 1_000;
         int seconds = arguments.length > 3 ? Integer.parseInt(arguments[3]) : 20;
-        GroupsBenchmark benchmark = new GroupsBenchmark(seconds);
-        Runtime.getRuntime()
-                .addShutdownHook(new Thread(() -> benchmark.hosts.forEach(HostProcess::kill)));
-        benchmark.run(Path.of(arguments[0]), groups, active);
+        new GroupsBenchmark(seconds).run(Path.of(arguments[0]), groups, active);
     }
 
     private void run(Path directory, int groups, int active)
@@ -101,22 +98,19 @@ public final class GroupsBenchmark {
     }
 
     /** Returns the CPU time of all hosts. */
-    private double cpuSeconds() throws IOException {
-        double sum = 0;
-        for (HostProcess host : hosts) {
-            sum += host.cpuSeconds();
-        }
-        return sum;
+    private double cpuSeconds() {
+        return hosts.stream().mapToDouble(GroupsBenchmark::cpuSeconds).sum();
     }
 
-    private void idle() throws IOException, InterruptedException {
-        double[] before = new double[hosts.size()];
-        for (int i = 0; i < before.length; i++) {
-            before[i] = hosts.get(i).cpuSeconds();
-        }
+    private static double cpuSeconds(HostProcess host) {
+        return host.jvm().cpuTime().toNanos() / 1e9;
+    }
+
+    private void idle() throws InterruptedException {
+        double[] before = hosts.stream().mapToDouble(GroupsBenchmark::cpuSeconds).toArray();
         Thread.sleep(seconds * 1_000L);
         for (int i = 0; i < before.length; i++) {
-            double used = hosts.get(i).cpuSeconds() - before[i];
+            double used = cpuSeconds(hosts.get(i)) - before[i];
             print("%s: idle at %.2f%% of one CPU", hosts.get(i).node(), 100 * used / seconds);
         }
     }
@@ -129,23 +123,15 @@ public final class GroupsBenchmark {
         }
         HostProcess killed = hosts.remove(most);
         long began = System.nanoTime();
-        killed.kill();
+        killed.jvm().kill();
         request("led-without " + killed.node());
         print(
                 "killed %s, the leader of %,d groups: failover complete after %.1f s",
                 killed.node(), led.get(most), secondsSince(began));
     }
 
-    /** Sends a command to all hosts, then waits for their responses. */
     private List<Long> request(String command) throws IOException {
-        for (HostProcess host : hosts) {
-            host.send(command);
-        }
-        List<Long> responses = new ArrayList<>();
-        for (HostProcess host : hosts) {
-            responses.add(Long.parseLong(host.response()));
-        }
-        return responses;
+        return HostProcess.askAll(hosts, command);
     }
 
     private static double secondsSince(long began) {

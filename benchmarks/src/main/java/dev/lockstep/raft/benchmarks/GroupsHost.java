@@ -1,5 +1,6 @@
 package dev.lockstep.raft.benchmarks;
 
+import dev.lockstep.raft.benchmarks.process.RequestLoop;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
@@ -11,10 +12,7 @@ import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.transport.netty.NettyTransport;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,10 +58,14 @@ public final class GroupsHost implements RaftListener {
     }
 
     /** Arguments: node id, directory, and the addresses of all hosts. */
-    public static void main(String[] arguments) throws IOException, InterruptedException {
+    public static void main(String[] arguments) throws Exception {
+        RequestLoop.serveLines(() -> start(arguments));
+    }
+
+    private static RequestLoop.Handler<String> start(String[] arguments) throws IOException {
         GroupsHost benched = new GroupsHost(arguments[0]);
         String[] peers = List.of(arguments).subList(2, arguments.length).toArray(String[]::new);
-        try (RaftHost host =
+        RaftHost host =
                 RaftHost.builder()
                         .cluster("groups")
                         .node(arguments[0])
@@ -76,14 +78,8 @@ public final class GroupsHost implements RaftListener {
                                         .sleepAfter(Duration.ofSeconds(5))
                                         .build())
                         .listener(benched)
-                        .start()) {
-            System.out.println("ready");
-            BufferedReader in =
-                    new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-            for (String line = in.readLine(); line != null; line = in.readLine()) {
-                System.out.println(benched.run(host, line.split(" ", -1)));
-            }
-        }
+                        .start();
+        return line -> benched.run(host, line.split(" ", -1));
     }
 
     private long run(RaftHost host, String[] command) throws InterruptedException {

@@ -1,56 +1,35 @@
 package dev.lockstep.raft.benchmarks;
 
-import java.io.BufferedReader;
-import java.io.BufferedWriter;
+import dev.lockstep.raft.benchmarks.process.ChildJvm;
+import dev.lockstep.raft.benchmarks.process.FreePorts;
+import java.io.EOFException;
 import java.io.IOException;
-import java.net.ServerSocket;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
-/**
- * A child process that runs one host. It prints a line when it is ready, and then one line for each
- * command on its standard input.
- */
-final class HostProcess {
-    private final String node;
-    private final Process process;
-    private final BufferedReader responses;
-    private final BufferedWriter commands;
-
-    HostProcess(Class<?> main, String node, Path directory, List<String> peers, int heapMib)
+/** A child JVM that runs one host, with its errors on this JVM's standard error. */
+record HostProcess(String node, ChildJvm jvm) {
+    /** Starts a main class that takes a node id, a directory and the addresses of all hosts. */
+    static HostProcess start(
+            Class<?> main, String node, Path directory, List<String> peers, int heapMib)
             throws IOException {
-        this.node = node;
-        List<String> command =
-                new ArrayList<>(
-                        List.of(
-                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                                "-Xmx" + heapMib + "m",
-                                "-XX:+UseSerialGC",
-                                "-cp",
-                                System.getProperty("java.class.path"),
-                                main.getName(),
-                                node,
-                                directory.resolve(node).toString()));
-        command.addAll(peers);
-        process =
-                new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
-        responses = process.inputReader(StandardCharsets.UTF_8);
-        commands = process.outputWriter(StandardCharsets.UTF_8);
+        List<String> flags = List.of("-Xmx" + heapMib + "m", "-XX:+UseSerialGC");
+        String[] arguments =
+                Stream.concat(Stream.of(node, directory.resolve(node).toString()), peers.stream())
+                        .toArray(String[]::new);
+        return new HostProcess(
+                node, new ChildJvm(null, flags, ChildJvm.ownClassPath(), main, arguments));
     }
 
-    /**
-     * Starts n1, n2 and n3, and waits until they are ready.
-     *
-     * @param main a main class that takes a node id, a directory and the addresses of all hosts
-     */
+    /** Starts n1, n2 and n3, and waits until they are ready. */
     static List<HostProcess> three(Class<?> main, Path directory) throws IOException {
         List<String> peers = peers(3);
         List<HostProcess> hosts = new ArrayList<>();
         for (int i = 1; i <= peers.size(); i++) {
-            hosts.add(new HostProcess(main, "n" + i, directory, peers, 1024));
+            hosts.add(start(main, "n" + i, directory, peers, 1024));
         }
         for (HostProcess host : hosts) {
             host.response();
@@ -60,42 +39,35 @@ final class HostProcess {
 
     /** Picks free ports, because another benchmark may be running. */
     static List<String> peers(int count) throws IOException {
-        if (count == 0) {
-            return new ArrayList<>();
+        int first = FreePorts.range(count);
+        return IntStream.range(0, count)
+                .mapToObj(i -> "n" + (i + 1) + "=127.0.0.1:" + (first + i))
+                .toList();
+    }
+
+    /** Sends a command to all hosts, then waits for a number from each. */
+    static List<Long> askAll(List<HostProcess> hosts, String command) throws IOException {
+        for (HostProcess host : hosts) {
+            host.jvm.sendLine(command);
         }
-        try (ServerSocket held = new ServerSocket(0)) { // held open, so that the ports differ
-            List<String> peers = peers(count - 1);
-            peers.add("n" + count + "=127.0.0.1:" + held.getLocalPort());
-            return peers;
+        List<Long> responses = new ArrayList<>();
+        for (HostProcess host : hosts) {
+            responses.add(Long.parseLong(host.response()));
         }
+        return responses;
     }
 
-    String node() {
-        return node;
+    String ask(String command) throws IOException {
+        jvm.sendLine(command);
+        return response();
     }
 
-    void send(String command) throws IOException {
-        commands.write(command + "\n");
-        commands.flush();
-    }
-
+    /** Waits for the next response. The first one says that the host is ready. */
     String response() throws IOException {
-        String line = responses.readLine();
-        if (line == null) {
-            throw new IOException(node + " exited unexpectedly");
+        try {
+            return jvm.receiveLine();
+        } catch (EOFException e) {
+            throw new IOException(node + " exited unexpectedly", e);
         }
-        return line;
-    }
-
-    /** Sends SIGKILL and waits for the process to exit. */
-    void kill() {
-        process.destroyForcibly().onExit().join();
-    }
-
-    /** Returns the user and system CPU time of all threads. */
-    double cpuSeconds() throws IOException {
-        String stat = Files.readString(Path.of("/proc", "" + process.pid(), "stat"));
-        String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
-        return (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) / 100.0;
     }
 }

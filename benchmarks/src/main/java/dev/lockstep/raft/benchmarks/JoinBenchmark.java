@@ -131,7 +131,7 @@ public final class JoinBenchmark {
     }
 
     private HostProcess start(String node, List<String> known) throws IOException {
-        HostProcess host = new HostProcess(JoinHost.class, node, directory, known, HEAP_MIB);
+        HostProcess host = HostProcess.start(JoinHost.class, node, directory, known, HEAP_MIB);
         hosts.add(host);
         return host;
     }
@@ -145,8 +145,7 @@ public final class JoinBenchmark {
     }
 
     private static long ask(HostProcess host, String command) throws IOException {
-        host.send(command);
-        return Long.parseLong(host.response());
+        return Long.parseLong(host.ask(command));
     }
 
     private static double secondsSince(long beginNanos) {
@@ -154,7 +153,7 @@ public final class JoinBenchmark {
     }
 
     private synchronized void cleanUp() {
-        hosts.forEach(HostProcess::kill);
+        hosts.forEach(host -> host.jvm().kill());
         if (Files.exists(directory)) {
             try (Stream<Path> files = Files.walk(directory)) {
                 for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {

@@ -2,6 +2,7 @@ package dev.lockstep.raft.benchmarks;
 
 import static dev.lockstep.raft.benchmarks.GeneratedState.BLOCK_BYTES;
 
+import dev.lockstep.raft.benchmarks.process.RequestLoop;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.NodeId;
@@ -12,12 +13,9 @@ import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.transport.netty.NettyTransport;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryType;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -61,20 +59,13 @@ public final class JoinHost {
     }
 
     /** Arguments: node id, directory, and the addresses of all hosts. */
-    public static void main(String[] arguments) {
+    public static void main(String[] arguments) throws Exception {
         String[] peers = List.of(arguments).subList(2, arguments.length).toArray(String[]::new);
-        try (BufferedReader in =
-                new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
-            JoinHost host = new JoinHost(arguments[0], Path.of(arguments[1]), peers);
-            System.out.println("ready");
-            for (String line = in.readLine(); line != null; line = in.readLine()) {
-                System.out.println(host.run(line.split(" ", -1)));
-            }
-            System.exit(0);
-        } catch (IOException | RuntimeException e) {
-            System.err.println(arguments[0] + " failed: " + e);
-            System.exit(1);
-        }
+        RequestLoop.serveLines(
+                () -> {
+                    JoinHost host = new JoinHost(arguments[0], Path.of(arguments[1]), peers);
+                    return line -> host.run(line.split(" ", -1));
+                });
     }
 
     private long run(String[] command) {

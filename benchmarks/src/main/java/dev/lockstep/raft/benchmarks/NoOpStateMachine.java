@@ -7,7 +7,7 @@ import dev.lockstep.raft.spi.StateMachine;
 import java.io.DataInputStream;
 
 /** A state machine that does nothing, so that only the library is measured. */
-final class NoOpStateMachine implements StateMachine {
+public final class NoOpStateMachine implements StateMachine {
     @Override
     public Payload apply(Command command) {
         return Payload.EMPTY;

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 
@@ -30,8 +31,8 @@ public final class OverloadBenchmark {
         Path directory = Path.of(arguments[0]);
         Files.createDirectories(directory);
         List<HostProcess> hosts = HostProcess.three(OverloadHost.class, directory);
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> hosts.forEach(HostProcess::kill)));
-        HostProcess leader = leader(hosts);
+        HostProcess leader =
+                hosts.get(Math.max(0, HostProcess.askAll(hosts, "leads").lastIndexOf(1L)));
         request(leader, "sustain " + payloadBytes + " " + WARM_UP_SECONDS + " " + MAX_KIB);
         int bestKib = bestInFlight(leader, payloadBytes);
         long electionsBefore = elections(hosts);
@@ -86,28 +87,12 @@ public final class OverloadBenchmark {
         return request(leader, "sustain " + payloadBytes + " " + SECONDS + " " + kib)[0] / SECONDS;
     }
 
-    private static HostProcess leader(List<HostProcess> hosts) throws IOException {
-        for (HostProcess host : hosts) {
-            host.send("leads");
-        }
-        HostProcess leader = hosts.get(0);
-        for (HostProcess host : hosts) {
-            leader = Long.parseLong(host.response()) == 1 ? host : leader;
-        }
-        return leader;
-    }
-
     /** Returns the highest term on any host. */
     private static long elections(List<HostProcess> hosts) throws IOException {
-        long most = 0;
-        for (HostProcess host : hosts) {
-            most = Math.max(most, request(host, "term")[0]);
-        }
-        return most;
+        return Collections.max(HostProcess.askAll(hosts, "term"));
     }
 
     private static long[] request(HostProcess host, String command) throws IOException {
-        host.send(command);
-        return Arrays.stream(host.response().split(" ", -1)).mapToLong(Long::parseLong).toArray();
+        return Arrays.stream(host.ask(command).split(" ", -1)).mapToLong(Long::parseLong).toArray();
     }
 }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.benchmarks;
 
+import dev.lockstep.raft.benchmarks.process.RequestLoop;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.Role;
@@ -7,10 +8,7 @@ import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.transport.netty.NettyTransport;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Semaphore;
@@ -44,25 +42,22 @@ public final class OverloadHost {
     }
 
     /** Arguments: node id, directory, and the addresses of all hosts. */
-    public static void main(String[] arguments) throws IOException, InterruptedException {
+    public static void main(String[] arguments) throws Exception {
+        RequestLoop.serveLines(() -> start(arguments));
+    }
+
+    private static RequestLoop.Handler<String> start(String[] arguments) throws IOException {
         String[] peers = List.of(arguments).subList(2, arguments.length).toArray(String[]::new);
-        try (RaftHost host =
+        RaftHost host =
                 RaftHost.builder()
                         .cluster("overload")
                         .node(arguments[0])
                         .peers(peers)
                         .storage(FileStorage.in(Path.of(arguments[1])))
                         .transport(NettyTransport.plaintext())
-                        .start()) {
-            OverloadHost overloaded =
-                    new OverloadHost(host.open("pressed", new NoOpStateMachine()));
-            System.out.println("ready");
-            BufferedReader in =
-                    new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-            for (String line = in.readLine(); line != null; line = in.readLine()) {
-                System.out.println(overloaded.run(line.split(" ", -1)));
-            }
-        }
+                        .start();
+        OverloadHost overloaded = new OverloadHost(host.open("pressed", new NoOpStateMachine()));
+        return line -> overloaded.run(line.split(" ", -1));
     }
 
     private String run(String[] command) throws InterruptedException {

@@ -16,16 +16,11 @@ public final class QueriesBenchmark {
     public static void main(String[] arguments) throws IOException {
         Path directory = Files.createDirectories(Path.of(arguments[0]));
         List<HostProcess> hosts = HostProcess.three(QueriesHost.class, directory);
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> hosts.forEach(HostProcess::kill)));
-        hosts.get(0).send("leader");
-        String leader = hosts.get(0).response();
+        String leader = hosts.get(0).ask("leader");
         HostProcess host =
                 hosts.stream().filter(each -> each.node().equals(leader)).findAny().orElseThrow();
-        host.send("measure");
         System.out.println("| 100 ms query | Write p50 (ms) | Write p99 (ms) | Writes | Queries |");
         System.out.println("| --- | --- | --- | --- | --- |");
-        for (int i = 0; i < QueriesHost.Mode.values().length; i++) {
-            System.out.println(host.response());
-        }
+        System.out.println(host.ask("measure").replace('\t', '\n'));
     }
 }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.benchmarks;
 
+import dev.lockstep.raft.benchmarks.process.RequestLoop;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
@@ -9,11 +10,8 @@ import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.transport.netty.NettyTransport;
-import java.io.BufferedReader;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,9 +23,9 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A host process of {@link QueriesBenchmark}. The command {@code leader} prints the leader's id.
- * {@code measure} runs the modes in interleaved rounds, and prints a table row for each. Writes
- * arrive at a fixed rate, and their latency counts from the time that they were due.
+ * A host process of {@link QueriesBenchmark}. The command {@code leader} returns the leader's id.
+ * {@code measure} runs the modes in interleaved rounds, and returns their table rows, separated by
+ * tabs. Writes arrive at a fixed rate, and their latency counts from the time that they were due.
  */
 public final class QueriesHost {
     private static final Payload COMMAND = Payload.wrap(new byte[256]);
@@ -37,7 +35,7 @@ public final class QueriesHost {
     private static final long ROUND_NANOS = 1_500_000_000L;
     private static final int ROUNDS = 3;
 
-    enum Mode {
+    private enum Mode {
         NONE("None"),
         SERIAL("On the apply thread, computing"),
         CONCURRENT("Concurrent, computing"),
@@ -53,31 +51,25 @@ public final class QueriesHost {
     private QueriesHost() {}
 
     /** Arguments: node id, directory, and the addresses of all hosts. */
-    public static void main(String[] arguments) throws IOException {
+    public static void main(String[] arguments) throws Exception {
+        RequestLoop.serveLines(() -> start(arguments));
+    }
+
+    private static RequestLoop.Handler<String> start(String[] arguments) throws IOException {
         String[] peers = List.of(arguments).subList(2, arguments.length).toArray(String[]::new);
-        try (RaftHost host =
+        RaftHost host =
                 RaftHost.builder()
                         .cluster("queries")
                         .node(arguments[0])
                         .peers(peers)
                         .storage(FileStorage.in(Path.of(arguments[1])))
                         .transport(NettyTransport.plaintext())
-                        .start()) {
-            RaftGroup group = host.open("queries", new SlowQueries());
-            System.out.println("ready");
-            BufferedReader in =
-                    new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-            for (String line = in.readLine(); line != null; line = in.readLine()) {
-                if (line.equals("leader")) {
-                    System.out.println(group.awaitLeader().join().value());
-                } else {
-                    measure(group);
-                }
-            }
-        }
+                        .start();
+        RaftGroup group = host.open("queries", new SlowQueries());
+        return line -> line.equals("leader") ? group.awaitLeader().join().value() : measure(group);
     }
 
-    private static void measure(RaftGroup group) {
+    private static String measure(RaftGroup group) {
         for (long start = System.nanoTime(); System.nanoTime() - start < WARM_UP_NANOS; ) {
             group.propose(COMMAND).join();
             group.read(Payload.of(Mode.NONE.name())).join();
@@ -86,7 +78,7 @@ public final class QueriesHost {
         for (int i = 0; i < ROUNDS; i++) {
             all.forEach(each -> each.runRound(group));
         }
-        all.forEach(each -> System.out.println(each.row()));
+        return String.join("\t", all.stream().map(Measurement::row).toList());
     }
 
     private static final class Measurement {

@@ -70,8 +70,9 @@ public final class ReplaceBenchmark {
         String founders = nodes();
         Files.move(directory.resolve(old), directory.resolve("lost"));
         HostProcess added = start(successor, sameName ? peers.subList(0, 3) : peers);
-        endpoints.put(added, added.response());
-        request(List.of(added), "open " + groups + " " + founders);
+        added.response();
+        endpoints.put(added, added.ask("url"));
+        HostProcess.askAll(List.of(added), "open " + groups + " " + founders);
         print("new host started with every group open: %.1f s", secondsSince(startNanos));
 
         long commandNanos = System.nanoTime();
@@ -82,8 +83,8 @@ public final class ReplaceBenchmark {
         print("members replace %s %s: %.1f s", old, successor, secondsSince(commandNanos));
         print("from the kill to the end of the command: %.1f s", secondsSince(startNanos));
 
-        request(List.of(added), "write " + VALUES + " " + (VALUES + 1));
-        request(hosts, "verify " + (VALUES + 1) + " " + nodes());
+        HostProcess.askAll(List.of(added), "write " + VALUES + " " + (VALUES + 1));
+        HostProcess.askAll(hosts, "verify " + (VALUES + 1) + " " + nodes());
         print("verified on every host: %,d groups have their data and voters %s", groups, nodes());
     }
 
@@ -93,28 +94,30 @@ public final class ReplaceBenchmark {
             start("n" + i, peers);
         }
         for (HostProcess host : hosts) {
-            endpoints.put(host, host.response());
+            host.response();
+            endpoints.put(host, host.ask("url"));
         }
         for (int opened = 0; opened < groups; opened += BOOTSTRAP_BATCH) {
-            request(hosts, "open " + Math.min(groups, opened + BOOTSTRAP_BATCH) + " " + nodes());
-            request(hosts, "ready");
+            HostProcess.askAll(
+                    hosts, "open " + Math.min(groups, opened + BOOTSTRAP_BATCH) + " " + nodes());
+            HostProcess.askAll(hosts, "ready");
         }
-        request(hosts.subList(0, 1), "write 0 " + VALUES);
-        request(hosts, "quiescent");
+        HostProcess.askAll(hosts.subList(0, 1), "write 0 " + VALUES);
+        HostProcess.askAll(hosts, "quiescent");
         print("%,d groups opened, written and quiescent: %.1f s", groups, secondsSince(startNanos));
     }
 
     private HostProcess start(String node, List<String> peers) throws IOException {
-        HostProcess host = new HostProcess(ReplaceHost.class, node, directory, peers, HEAP_MIB);
+        HostProcess host = HostProcess.start(ReplaceHost.class, node, directory, peers, HEAP_MIB);
         hosts.add(host);
         return host;
     }
 
     private String killBusiestLeader() throws IOException {
-        List<Long> led = request(hosts, "led");
+        List<Long> led = HostProcess.askAll(hosts, "led");
         long most = led.stream().max(Long::compare).orElseThrow();
         HostProcess killed = hosts.remove(led.indexOf(most));
-        killed.kill();
+        killed.jvm().kill();
         print("killed %s, which led %,d groups", killed.node(), most);
         return killed.node();
     }
@@ -145,18 +148,6 @@ public final class ReplaceBenchmark {
 
     private String nodes() {
         return String.join(",", hosts.stream().map(HostProcess::node).sorted().toList());
-    }
-
-    private static List<Long> request(List<HostProcess> targets, String command)
-            throws IOException {
-        for (HostProcess host : targets) {
-            host.send(command);
-        }
-        List<Long> responses = new ArrayList<>();
-        for (HostProcess host : targets) {
-            responses.add(Long.parseLong(host.response()));
-        }
-        return responses;
     }
 
     private static double secondsSince(long startNanos) {

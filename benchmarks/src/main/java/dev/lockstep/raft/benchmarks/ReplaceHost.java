@@ -3,6 +3,7 @@ package dev.lockstep.raft.benchmarks;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.lockstep.raft.admin.AdminServer;
+import dev.lockstep.raft.benchmarks.process.RequestLoop;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Membership;
@@ -19,10 +20,8 @@ import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.transport.netty.NettyTransport;
-import java.io.BufferedReader;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,10 +37,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A host process of {@link ReplaceBenchmark}. It prints its admin URL, then reads commands from
- * standard input and responds to each with one line. A failed command ends the process.
+ * A host process of {@link ReplaceBenchmark}. A failed command ends the process.
  *
  * <pre>
+ * url            returns the admin URL
  * open N A,B     opens groups until there are N, with the founders A and B
  * ready          waits until every replica is ready
  * write FROM TO  adds the values FROM (inclusive) to TO (exclusive) to every group
@@ -63,14 +62,18 @@ public final class ReplaceHost implements RaftListener {
     private ReplaceHost() {}
 
     /** Arguments: node id, directory, and the addresses of the hosts. */
-    public static void main(String[] arguments) throws IOException, InterruptedException {
+    public static void main(String[] arguments) throws Exception {
+        RequestLoop.serveLines(() -> start(arguments));
+    }
+
+    private static RequestLoop.Handler<String> start(String[] arguments) throws IOException {
         ReplaceHost benched = new ReplaceHost();
         Path directory = Path.of(arguments[1]);
         AdminServer admin =
                 AdminServer.builder()
                         .token(Files.readString(directory.resolveSibling(TOKEN_FILE)))
                         .build();
-        try (RaftHost host =
+        RaftHost host =
                 RaftHost.builder()
                         .cluster("replace")
                         .node(arguments[0])
@@ -84,13 +87,8 @@ public final class ReplaceHost implements RaftListener {
                                         .build())
                         .listener(benched)
                         .extension(admin)
-                        .start()) {
-            System.out.println(admin.url());
-            BufferedReader in = new BufferedReader(new InputStreamReader(System.in, UTF_8));
-            for (String line = in.readLine(); line != null; line = in.readLine()) {
-                System.out.println(benched.run(host, line.split(" ", -1)));
-            }
-        }
+                        .start();
+        return line -> line.equals("url") ? admin.url() : benched.run(host, line.split(" ", -1));
     }
 
     private long run(RaftHost host, String[] command) throws InterruptedException {

@@ -3,6 +3,7 @@ package dev.lockstep.raft.benchmarks;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.management.ThreadMXBean;
+import dev.lockstep.raft.benchmarks.process.RequestLoop;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
@@ -14,7 +15,6 @@ import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,26 +41,16 @@ final class FootprintProbe implements RaftListener {
     private final AtomicInteger quiescentReplicas = new AtomicInteger();
     private int groups;
 
-    /**
-     * Arguments: a directory, {@code write} or {@code idle}, and the limit. Writes the file {@code
-     * bytes}.
-     */
-    public static void main(String[] arguments) throws IOException {
-        // The hosts' threads would keep the process alive.
-        Thread.currentThread()
-                .setUncaughtExceptionHandler(
-                        (thread, failure) -> {
-                            failure.printStackTrace();
-                            System.exit(1);
-                        });
+    /** Arguments: a directory and the limit. Responds to {@code write} or {@code idle} in bytes. */
+    public static void main(String[] arguments) throws Exception {
         Path directory = Path.of(arguments[0]);
         FootprintProbe probe = new FootprintProbe();
-        long bytes =
-                arguments[1].equals("write")
-                        ? probe.bytesPerWrite(directory, Long.parseLong(arguments[2]))
-                        : probe.bytesPerIdleReplica(directory);
-        Files.writeString(directory.resolve("bytes"), Long.toString(bytes));
-        System.exit(0);
+        RequestLoop.Handler<String> handler =
+                measure ->
+                        measure.equals("write")
+                                ? probe.bytesPerWrite(directory, Long.parseLong(arguments[1]))
+                                : probe.bytesPerIdleReplica(directory);
+        RequestLoop.serveLines(() -> handler);
     }
 
     /**

@@ -2,8 +2,11 @@ package dev.lockstep.raft.benchmarks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.benchmarks.process.ChildJvm;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,31 +31,24 @@ class FootprintTest {
 
     /** Uses a child JVM, because tests run with assertions and without escape analysis. */
     private void assertWithin(String measure, long limitBytes) throws Exception {
-        Path log = directory.resolve("output.log");
-        Process probe =
-                new ProcessBuilder(
-                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                                "-Xmx512m",
-                                "-XX:+UseSerialGC",
-                                // Otherwise a full collection may leave dead objects in place.
-                                "-XX:MarkSweepDeadRatio=0",
-                                "-cp",
-                                System.getProperty("java.class.path"),
-                                FootprintProbe.class.getName(),
-                                directory.toString(),
-                                measure,
-                                Long.toString(limitBytes))
-                        .redirectErrorStream(true)
-                        .redirectOutput(log.toFile())
-                        .start();
+        ChildJvm probe =
+                new ChildJvm(
+                        directory,
+                        // Without the last flag, a full collection may leave dead objects in place.
+                        List.of("-Xmx512m", "-XX:+UseSerialGC", "-XX:MarkSweepDeadRatio=0"),
+                        ChildJvm.ownClassPath(),
+                        FootprintProbe.class,
+                        directory.toString(),
+                        Long.toString(limitBytes));
         try {
-            int status = probe.waitFor();
-            assertThat(status).as("exit status after: %s", Files.readString(log)).isZero();
+            probe.awaitReady();
+            probe.sendLine(measure);
+            long bytes = probe.receiveWithin(Long.class, Duration.ofMinutes(5));
+            System.out.println(measure + ": " + bytes + " bytes");
+            assertThat(bytes).as("bytes (%s)", measure).isBetween(1L, limitBytes);
         } finally {
-            probe.destroyForcibly().waitFor();
+            probe.kill();
+            System.out.print(Files.readString(directory.resolve("output.log")));
         }
-        long bytes = Long.parseLong(Files.readString(directory.resolve("bytes")));
-        System.out.println(measure + ": " + bytes + " bytes");
-        assertThat(bytes).as("bytes (%s)", measure).isBetween(1L, limitBytes);
     }
 }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.benchmarks.coordination;
 
+import dev.lockstep.raft.benchmarks.NoOpStateMachine;
 import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.coordination.Coordination;

@@ -2,6 +2,7 @@ package dev.lockstep.raft.benchmarks.replication;
 
 import com.google.gson.Gson;
 import dev.lockstep.raft.benchmarks.process.ChildJvm;
+import dev.lockstep.raft.benchmarks.process.RequestLoop;
 import dev.lockstep.raft.benchmarks.replication.adapter.NodeConfig;
 import dev.lockstep.raft.benchmarks.replication.adapter.Product;
 import java.io.File;
@@ -44,6 +45,7 @@ record Launcher(Path run, Path classPaths, List<String> flags) {
         return String.join(
                 File.pathSeparator,
                 location(Worker.class),
+                location(RequestLoop.class),
                 location(Gson.class),
                 location(Histogram.class),
                 Files.readString(libraries).strip());

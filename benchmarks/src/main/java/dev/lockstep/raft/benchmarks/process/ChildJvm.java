@@ -5,6 +5,7 @@ import java.io.BufferedReader;
 import java.io.EOFException;
 import java.io.File;
 import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,24 +21,31 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** A child JVM that runs a {@link RequestLoop} in a directory of its own. */
+/** A child JVM that runs a {@link RequestLoop}. It is killed when this JVM exits. */
 public final class ChildJvm {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int EXIT_SECONDS = 5;
     private static final Gson GSON = new Gson();
 
-    private final Path log;
+    private final @Nullable Path log;
     private final Process process;
 
+    /**
+     * Starts the child.
+     *
+     * @param directory its working directory, which receives its {@code output.log}, or {@code
+     *     null} to share this JVM's directory and standard error
+     */
     public ChildJvm(
-            Path directory,
+            @Nullable Path directory,
             List<String> flags,
             String classPath,
             Class<?> main,
             String... arguments)
             throws IOException {
-        log = Files.createDirectories(directory).resolve("output.log");
+        log = directory == null ? null : Files.createDirectories(directory).resolve("output.log");
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(flags);
@@ -45,8 +53,9 @@ public final class ChildJvm {
         command.addAll(List.of(arguments));
         process =
                 new ProcessBuilder(command)
-                        .directory(directory.toFile())
-                        .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
+                        .directory(directory == null ? null : directory.toFile())
+                        .redirectError(
+                                log == null ? Redirect.INHERIT : Redirect.appendTo(log.toFile()))
                         .start();
         Runtime.getRuntime().addShutdownHook(new Thread(this::kill));
     }
@@ -68,7 +77,11 @@ public final class ChildJvm {
     }
 
     public void send(Object request) throws IOException {
-        process.outputWriter(StandardCharsets.UTF_8).append(GSON.toJson(request) + "\n").flush();
+        sendLine(GSON.toJson(request));
+    }
+
+    public void sendLine(String request) throws IOException {
+        process.outputWriter(StandardCharsets.UTF_8).append(request + "\n").flush();
     }
 
     /** Waits for the response to a request that should take about {@code expected}. */
@@ -81,22 +94,37 @@ public final class ChildJvm {
     public <T> T receiveWithin(Class<T> type, Duration limit)
             throws IOException, InterruptedException {
         long seconds = limit.toSeconds();
-        FutureTask<String> response = new FutureTask<>(this::readResponse);
+        FutureTask<String> response = new FutureTask<>(this::receiveLine);
         new Thread(response, "child-output").start();
         try {
             return GSON.fromJson(response.get(seconds, TimeUnit.SECONDS), type);
         } catch (ExecutionException e) {
-            throw new IOException("a process failed; see " + log, e);
+            throw new IOException("a process failed; see " + errors(), e);
         } catch (TimeoutException e) {
             kill();
-            throw new IOException("no response within " + seconds + " s; see " + log, e);
+            throw new IOException("no response within " + seconds + " s; see " + errors(), e);
         }
+    }
+
+    /** Waits for a response, without a time limit. */
+    public String receiveLine() throws IOException {
+        BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
+        for (String line = output.readLine(); line != null; line = output.readLine()) {
+            if (line.startsWith(RequestLoop.RESPONSE)) {
+                return line.substring(RequestLoop.RESPONSE.length());
+            } else if (log == null) {
+                System.err.println(line);
+            } else {
+                Files.writeString(log, line + "\n", StandardOpenOption.APPEND);
+            }
+        }
+        throw new EOFException("a process exited; see " + errors());
     }
 
     /** Fails if the process has exited: two servers of three would still produce figures. */
     public void checkAlive() throws IOException {
         if (!process.isAlive()) {
-            throw new IOException("a process exited; see " + log);
+            throw new IOException("a process exited; see " + errors());
         }
     }
 
@@ -105,29 +133,28 @@ public final class ChildJvm {
         return Stream.concat(process.descendants(), Stream.of(process.toHandle())).toList();
     }
 
-    private void kill() {
+    /** Returns the user and system time of the child's threads. */
+    public Duration cpuTime() {
+        return process.info().totalCpuDuration().orElseThrow();
+    }
+
+    /** Sends SIGKILL and waits for the child to exit. */
+    public void kill() {
         if (process.isAlive()) {
             processes().forEach(ProcessHandle::destroyForcibly);
+            process.onExit().join();
         }
     }
 
     /** Sends SIGTERM first, so that JFR can write its recording. */
-    private CompletableFuture<Process> stop() {
+    private CompletableFuture<Void> stop() {
         process.destroy();
         return process.onExit()
                 .completeOnTimeout(process, EXIT_SECONDS, TimeUnit.SECONDS)
-                .thenRun(this::kill)
-                .thenCompose(killed -> process.onExit());
+                .thenRun(this::kill);
     }
 
-    private String readResponse() throws IOException {
-        BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
-        for (String line = output.readLine(); line != null; line = output.readLine()) {
-            if (line.startsWith(RequestLoop.RESPONSE)) {
-                return line.substring(RequestLoop.RESPONSE.length());
-            }
-            Files.writeString(log, line + "\n", StandardOpenOption.APPEND);
-        }
-        throw new EOFException();
+    private String errors() {
+        return log == null ? "standard error" : log.toString();
     }
 }

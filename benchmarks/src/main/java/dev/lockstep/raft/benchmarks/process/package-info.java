@@ -1,4 +1,4 @@
-/** Child processes and ports for the comparison benchmarks. */
+/** Child processes and ports for the benchmarks. */
 @NullMarked
 package dev.lockstep.raft.benchmarks.process;
 

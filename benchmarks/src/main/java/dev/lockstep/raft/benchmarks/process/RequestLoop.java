@@ -7,7 +7,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Callable;
 
-/** The child's side of a {@link ChildJvm}: one line of JSON per request and per response. */
+/** The child's side of a {@link ChildJvm}: one line per request and per response. */
 public final class RequestLoop {
     /** Sets responses apart from the output of JVM options such as JFR. */
     static final String RESPONSE = "response: ";
@@ -20,9 +20,22 @@ public final class RequestLoop {
 
     private RequestLoop() {}
 
-    /** Starts a handler and serves requests. Exits the JVM at the end of input or on a failure. */
+    /** Like {@link #serveLines}, with requests and responses in JSON. */
     public static <T> void serve(Class<T> requestType, Callable<Handler<T>> startup)
             throws Exception {
+        serveLines(
+                () -> {
+                    Gson gson = new Gson();
+                    Handler<T> handler = startup.call();
+                    return line -> gson.toJson(handler.handle(gson.fromJson(line, requestType)));
+                });
+    }
+
+    /**
+     * Starts a handler and serves requests. Exits the JVM at the end of input or on a failure. It
+     * loads no JSON library, which would count in a measurement of the heap.
+     */
+    public static void serveLines(Callable<Handler<String>> startup) throws Exception {
         // The measured system's threads would keep the process alive.
         Thread.currentThread()
                 .setUncaughtExceptionHandler(
@@ -33,12 +46,11 @@ public final class RequestLoop {
         // A library that logs to standard output would block when the pipe is full.
         PrintStream out = System.out;
         System.setOut(System.err);
-        Gson gson = new Gson();
-        Handler<T> handler = startup.call();
-        out.println(RESPONSE + gson.toJson("ready"));
+        Handler<String> handler = startup.call();
+        out.println(RESPONSE + "ready");
         var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
-            out.println(RESPONSE + gson.toJson(handler.handle(gson.fromJson(line, requestType))));
+            out.println(RESPONSE + handler.handle(line));
         }
         System.exit(0);
     }
