@@ -4,6 +4,7 @@ import dev.lockstep.raft.backup.StoredSet.State;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.runtime.backup.BackupSetLock;
 import dev.lockstep.raft.spi.Directories;
+import dev.lockstep.raft.spi.PrivateFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,7 +36,7 @@ final class SetArchive {
     Closeable lock() throws IOException {
         checkVolume();
         if (!Files.isDirectory(directory)) {
-            Files.createDirectory(directory);
+            PrivateFiles.createDirectory(directory);
             Directories.sync(volume);
         }
         return BackupSetLock.acquire(directory);

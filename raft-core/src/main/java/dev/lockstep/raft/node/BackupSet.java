@@ -11,6 +11,7 @@ import dev.lockstep.raft.runtime.backup.BackupReader;
 import dev.lockstep.raft.runtime.backup.BackupSetLock;
 import dev.lockstep.raft.runtime.backup.Gzip;
 import dev.lockstep.raft.spi.Directories;
+import dev.lockstep.raft.spi.PrivateFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -324,7 +325,7 @@ public final class BackupSet implements Closeable {
         if (!Files.isDirectory(directory)) {
             Path parent = Objects.requireNonNull(directory.getParent());
             createDurably(parent);
-            Files.createDirectories(directory);
+            PrivateFiles.createDirectory(directory);
             Directories.sync(parent);
         }
     }

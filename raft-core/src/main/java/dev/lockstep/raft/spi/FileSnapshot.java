@@ -184,7 +184,7 @@ public final class FileSnapshot implements SnapshotSource {
         if (parent != null) {
             createDurably(parent);
         }
-        Files.createDirectory(directory);
+        PrivateFiles.createDirectory(directory);
         if (parent != null) {
             Directories.sync(parent);
         }
@@ -210,7 +210,7 @@ public final class FileSnapshot implements SnapshotSource {
         Files.createDirectories(file.getParent());
         int checksum;
         try (FileChannel channel =
-                        FileChannel.open(
+                        PrivateFiles.open(
                                 file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
                 OutputStream out = Channels.newOutputStream(channel)) {
             checksum = copy(in, out, length, file);

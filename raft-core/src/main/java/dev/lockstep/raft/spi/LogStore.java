@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.WrittenLog;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -252,8 +253,14 @@ public interface LogStore extends AutoCloseable {
      * @param contents what the store keeps there: "log", "snapshot" or "log and snapshot"
      * @param usableBytes an estimate of the free space
      * @param totalBytes the volume's size, or 0 if its size and free space are unknown
+     * @param directory the store's directory on the volume, or {@code null} if it has none
      */
-    record Volume(String contents, long usableBytes, long totalBytes) {}
+    record Volume(String contents, long usableBytes, long totalBytes, @Nullable Path directory) {
+        /** Describes a volume without a directory. */
+        public Volume(String contents, long usableBytes, long totalBytes) {
+            this(contents, usableBytes, totalBytes, null);
+        }
+    }
 
     /**
      * Returns the space on each volume that the store uses. Must be thread-safe and write nothing;

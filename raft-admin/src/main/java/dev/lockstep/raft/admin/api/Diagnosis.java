@@ -21,6 +21,7 @@ public record Diagnosis(String cluster, String node, List<Finding> findings) {
                     "clock",
                     "disk",
                     "descriptors",
+                    "permissions",
                     "certificates",
                     "versions",
                     "options",

@@ -21,6 +21,7 @@ public final class Checks {
                 case "clock" -> ClockCheck.run(cluster, out);
                 case "disk" -> eachNode(cluster, out, ResourceChecks::disk);
                 case "descriptors" -> eachNode(cluster, out, ResourceChecks::descriptors);
+                case "permissions" -> eachNode(cluster, out, ResourceChecks::permissions);
                 case "certificates" -> eachNode(cluster, out, CertificateCheck::run);
                 case "versions" -> ClusterChecks.versions(cluster, out);
                 case "options" -> ClusterChecks.options(cluster, out);

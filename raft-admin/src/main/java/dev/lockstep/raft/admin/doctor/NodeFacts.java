@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param volumesError why {@code volumes} is empty
  * @param descriptors null if the platform does not count them
  * @param certificates those in use, which may differ from the files
+ * @param directories those that hold data or scheduled backups; null before version 0.4
  */
 public record NodeFacts(
         long receivedMillis,
@@ -27,7 +28,8 @@ public record NodeFacts(
         @Nullable Descriptors descriptors,
         List<Certificate> certificates,
         OptionsInfo options,
-        BackupSchedule backup) {
+        BackupSchedule backup,
+        @Nullable List<Directory> directories) {
     /** The route that serves the facts. */
     public static final String PATH = "/v1/peer/facts";
 
@@ -43,6 +45,9 @@ public record NodeFacts(
 
     /** A file system that holds {@code contents}, such as "log". Its size is 0 if unknown. */
     public record Volume(String contents, long usableBytes, long totalBytes) {}
+
+    /** A directory and its mode, such as "rwxr-x---", which is null if it is unknown. */
+    public record Directory(String path, @Nullable String mode) {}
 
     /** The process's file descriptors. */
     public record Descriptors(long open, long limit) {}

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.admin.doctor;
 
 import dev.lockstep.raft.admin.api.OptionsInfo;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -8,7 +9,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Checks one node's disk speed, free space and file descriptors. */
+/** Checks one node's disk speed, free space, permissions and file descriptors. */
 final class ResourceChecks {
     private static final String ELECTION_TIMEOUT = "election-timeout";
     private static final Pattern DURATION = Pattern.compile("(\\d+)(ns|us|ms|s|m|h|d)");
@@ -108,6 +109,28 @@ final class ResourceChecks {
                                 + " is free. Never delete Lockstep's own files.");
             } else {
                 out.ok(node, message);
+            }
+        }
+    }
+
+    /** Access for the group passes: operators grant it on purpose, as with an {@code fsGroup}. */
+    static void permissions(String node, NodeFacts facts, Findings out) {
+        List<NodeFacts.Directory> directories = facts.directories();
+        if (directories == null || directories.isEmpty()) {
+            out.notChecked(node, "it does not report its directories");
+            return;
+        }
+        for (NodeFacts.Directory directory : directories) {
+            String mode = directory.mode();
+            if (mode == null) {
+                out.notChecked(node, "the mode of " + directory.path() + " cannot be read");
+            } else if (mode.endsWith("---")) {
+                out.ok(node, directory.path() + " is closed to other users");
+            } else {
+                out.warn(
+                        node,
+                        directory.path() + " is open to all local users (" + mode + ")",
+                        "Run 'chmod o-rwx' on it, also while the node runs. Files that a version before 0.4 wrote there can be read by anyone.");
             }
         }
     }

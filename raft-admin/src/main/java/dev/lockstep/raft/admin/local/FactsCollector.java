@@ -2,13 +2,18 @@ package dev.lockstep.raft.admin.local;
 
 import dev.lockstep.raft.admin.cluster.PeerClient;
 import dev.lockstep.raft.admin.doctor.NodeFacts;
+import dev.lockstep.raft.backup.ScheduledBackups;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.FileDescriptors;
+import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
 import dev.lockstep.raft.transport.netty.tls.ClientPorts;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +26,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Collects this node's facts for the doctor. It writes nothing and sends no Raft message. */
@@ -32,16 +38,8 @@ public final class FactsCollector implements AutoCloseable {
     private final @Nullable ClientPortTls adminTls;
     private final Executor executor;
 
-    /** A hung volume blocks this thread only. The timeout answers the requests that it drops. */
-    private final ThreadPoolExecutor disk =
-            new ThreadPoolExecutor(
-                    0,
-                    1,
-                    10,
-                    TimeUnit.SECONDS,
-                    new ArrayBlockingQueue<>(16),
-                    new DefaultThreadFactory("lockstep-admin-disk", true),
-                    new ThreadPoolExecutor.DiscardPolicy());
+    private final ThreadPoolExecutor disk = volumeThread("lockstep-admin-disk");
+    private final ThreadPoolExecutor backupDisk = volumeThread("lockstep-admin-backup-disk");
 
     public FactsCollector(
             RaftHost host,
@@ -54,17 +52,57 @@ public final class FactsCollector implements AutoCloseable {
         this.executor = executor;
     }
 
+    /** A hung volume blocks its thread only. The timeout answers the requests that it drops. */
+    private static ThreadPoolExecutor volumeThread(String name) {
+        return new ThreadPoolExecutor(
+                0,
+                1,
+                10,
+                TimeUnit.SECONDS,
+                new ArrayBlockingQueue<>(16),
+                new DefaultThreadFactory(name, true),
+                new ThreadPoolExecutor.DiscardPolicy());
+    }
+
+    private record Disks(
+            List<NodeFacts.Volume> volumes,
+            List<NodeFacts.Directory> directories,
+            @Nullable String error) {}
+
     /** Returns the facts, without the volumes if they do not respond. */
     public CompletableFuture<NodeFacts> collect() {
         long receivedMillis = System.currentTimeMillis();
-        return CompletableFuture.supplyAsync(this::volumes, disk)
+        return CompletableFuture.supplyAsync(this::disks, disk)
                 .orTimeout(DISK_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
-                .handleAsync(
-                        (volumes, failure) ->
-                                failure == null
-                                        ? facts(receivedMillis, volumes, null)
-                                        : facts(receivedMillis, List.of(), describe(failure)),
+                .exceptionally(failure -> new Disks(List.of(), List.of(), describe(failure)))
+                .thenCombineAsync(
+                        backupDirectory(),
+                        (disks, backups) -> facts(receivedMillis, disks, backups),
                         executor);
+    }
+
+    /** Returns the directory of this host's scheduled sets, if there is one. */
+    private CompletableFuture<List<NodeFacts.Directory>> backupDirectory() {
+        ScheduledBackups backups = host.extension(ScheduledBackups.class);
+        Path set = backups == null ? null : backups.status().lastGoodSet();
+        Path sets = set == null ? null : set.getParent();
+        if (sets == null) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        return CompletableFuture.supplyAsync(() -> List.of(directory(sets)), backupDisk)
+                .completeOnTimeout(
+                        List.of(new NodeFacts.Directory(sets.toString(), null)),
+                        DISK_TIMEOUT_MILLIS,
+                        TimeUnit.MILLISECONDS);
+    }
+
+    private static NodeFacts.Directory directory(Path path) {
+        try {
+            String mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
+            return new NodeFacts.Directory(path.toString(), mode);
+        } catch (IOException | UnsupportedOperationException e) {
+            return new NodeFacts.Directory(path.toString(), null);
+        }
     }
 
     private static String describe(Throwable failure) {
@@ -73,32 +111,37 @@ public final class FactsCollector implements AutoCloseable {
                 : "its free space cannot be read: " + PeerClient.describe(failure);
     }
 
-    private NodeFacts facts(
-            long receivedMillis, List<NodeFacts.Volume> volumes, @Nullable String volumesError) {
+    private NodeFacts facts(long receivedMillis, Disks disks, List<NodeFacts.Directory> backups) {
         OptionalLong limit = FileDescriptors.processLimit();
         return new NodeFacts(
                 receivedMillis,
                 System.currentTimeMillis(),
                 recorder.syncs(),
                 host.status().oldestUnsynced().toMillis(),
-                volumes,
-                volumesError,
+                disks.volumes(),
+                disks.error(),
                 limit.isPresent()
                         ? new NodeFacts.Descriptors(FileDescriptors.countOpen(), limit.getAsLong())
                         : null,
                 certificates(),
                 OptionsReport.of(host),
-                BackupReporter.report(host));
+                BackupReporter.report(host),
+                Stream.concat(disks.directories().stream(), backups.stream()).toList());
     }
 
-    private List<NodeFacts.Volume> volumes() {
+    private Disks disks() {
         try {
-            return host.volumes().stream()
-                    .map(
-                            each ->
-                                    new NodeFacts.Volume(
-                                            each.contents(), each.usableBytes(), each.totalBytes()))
-                    .toList();
+            List<NodeFacts.Volume> volumes = new ArrayList<>();
+            List<NodeFacts.Directory> directories = new ArrayList<>();
+            for (LogStore.Volume each : host.volumes()) {
+                volumes.add(
+                        new NodeFacts.Volume(
+                                each.contents(), each.usableBytes(), each.totalBytes()));
+                if (each.directory() != null) {
+                    directories.add(directory(each.directory()));
+                }
+            }
+            return new Disks(volumes, directories, null);
         } catch (IOException e) {
             throw new CompletionException(e);
         }
@@ -145,5 +188,6 @@ public final class FactsCollector implements AutoCloseable {
     @Override
     public void close() {
         disk.shutdown();
+        backupDisk.shutdown();
     }
 }

@@ -10,6 +10,7 @@ import dev.lockstep.raft.admin.api.Finding;
 import dev.lockstep.raft.admin.api.OptionsInfo;
 import dev.lockstep.raft.admin.doctor.NodeFacts.Certificate;
 import dev.lockstep.raft.admin.doctor.NodeFacts.Descriptors;
+import dev.lockstep.raft.admin.doctor.NodeFacts.Directory;
 import dev.lockstep.raft.admin.doctor.NodeFacts.Syncs;
 import dev.lockstep.raft.admin.doctor.NodeFacts.Volume;
 import java.time.Duration;
@@ -35,6 +36,7 @@ class ChecksTest {
         List<Volume> volumes = List.of(new Volume("log", 50 * GIB, 100 * GIB));
         Descriptors descriptors = new Descriptors(100, 1000);
         List<Certificate> certificates = List.of();
+        List<Directory> directories = List.of(new Directory("/data", "rwx------"));
         String timeout = "1s";
         Map<String, Map<String, String>> groups = Map.of();
         Map<String, String> changed = Map.of();
@@ -56,7 +58,8 @@ class ChecksTest {
                             descriptors,
                             certificates,
                             options,
-                            backup),
+                            backup,
+                            directories),
                     NOW,
                     NOW + requestMillis + responseMillis);
         }
@@ -89,6 +92,24 @@ class ChecksTest {
         passes("sync");
         n2.groups = Map.of("fast", Map.of("election-timeout", "300ms"));
         warns("sync", "timeout is 300 ms");
+    }
+
+    @Test
+    void directoryWarnsIfOtherUsersHaveAnyAccess() {
+        n2.directories = List.of(new Directory("/data", "rwxrwx---"));
+        passes("permissions");
+        n2.directories = List.of(new Directory("/data", "rwx-----x"));
+        warns("permissions", "/data is open to all local users");
+    }
+
+    @Test
+    void unknownModesAreNotChecked() {
+        n1.directories = null; // an older version
+        n2.directories = List.of(new Directory("/data", null));
+        assertThat(run())
+                .filteredOn(finding -> finding.check().equals("permissions"))
+                .extracting(Finding::status)
+                .containsExactly(NOT_CHECKED, NOT_CHECKED);
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.backup;
 
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.spi.Directories;
+import dev.lockstep.raft.spi.PrivateFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -61,7 +62,7 @@ public final class BackupFile {
         String unique = UUID.randomUUID().toString().substring(0, 8);
         Path temporary = file.resolveSibling(file.getFileName() + "." + unique + ".unfinished");
         FileChannel channel =
-                FileChannel.open(
+                PrivateFiles.open(
                         temporary, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
         BackupReader verified;
         try {

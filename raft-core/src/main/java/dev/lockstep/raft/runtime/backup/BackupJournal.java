@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.backup;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.runtime.backup.BackupManifest.Fingerprint;
 import dev.lockstep.raft.spi.Directories;
+import dev.lockstep.raft.spi.PrivateFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -39,7 +40,7 @@ public final class BackupJournal {
         ByteBuffer bytes =
                 StandardCharsets.UTF_8.encode("\n" + body + BackupManifest.checksumLine(body));
         try (FileChannel channel =
-                FileChannel.open(
+                PrivateFiles.open(
                         directory.resolve(FILE),
                         StandardOpenOption.CREATE,
                         StandardOpenOption.APPEND,

@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.backup;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.spi.Directories;
+import dev.lockstep.raft.spi.PrivateFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -125,7 +126,7 @@ public record BackupManifest(
         Path temporary = directory.resolve(FILE + ".unfinished");
         Files.deleteIfExists(temporary);
         try (FileChannel channel =
-                FileChannel.open(
+                PrivateFiles.open(
                         temporary, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
             ByteBuffer bytes = StandardCharsets.UTF_8.encode(encode());
             while (bytes.hasRemaining()) {

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.tools;
 
+import dev.lockstep.raft.spi.PrivateFiles;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -34,7 +35,7 @@ record AuditRecord(String text) {
     /** Appends the record to the directory's audit file and syncs the file. */
     void appendTo(Path directory) throws IOException {
         try (FileChannel file =
-                FileChannel.open(
+                PrivateFiles.open(
                         directory.resolve(FILE),
                         StandardOpenOption.CREATE,
                         StandardOpenOption.APPEND)) {

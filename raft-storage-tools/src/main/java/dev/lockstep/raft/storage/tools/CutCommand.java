@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.backup.ReplicaData;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.PrivateFiles;
 import dev.lockstep.raft.storage.StorageInspection;
 import dev.lockstep.raft.storage.StoredDamage;
 import dev.lockstep.raft.storage.tools.SalvagePlanner.Part;
@@ -222,7 +223,8 @@ final class CutCommand {
     private void copyFaults() throws IOException {
         List<String> names = StorageInspection.faultFiles(directory.view());
         for (String name : names) {
-            Files.copy(directory.path().resolve(name), NewDirectory.unfinished(into).resolve(name));
+            Path copy = PrivateFiles.createFile(NewDirectory.unfinished(into).resolve(name));
+            Files.write(copy, Files.readAllBytes(directory.path().resolve(name)));
         }
         if (!names.isEmpty()) {
             terminal.print("The recorded faults also apply to %s; 'inspect' lists them.", into);

@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage.tools;
 
 import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.PrivateFiles;
 import dev.lockstep.raft.storage.StorageInspection;
 import java.io.Closeable;
 import java.io.IOException;
@@ -91,7 +92,7 @@ final class RescueCommand {
             terminal.print("The snapshot volume is not copied; it will belong to the copy.");
         }
         terminal.confirm(yes);
-        Path unfinished = Files.createDirectory(NewDirectory.unfinished(into));
+        Path unfinished = PrivateFiles.createDirectory(NewDirectory.unfinished(into));
         for (Path file : files(from.path())) {
             copy(file, unfinished.resolve(file.getFileName()));
         }
@@ -150,7 +151,7 @@ final class RescueCommand {
 
     private void copy(Path file, Path to) throws IOException {
         try (FileChannel out =
-                FileChannel.open(to, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+                PrivateFiles.open(to, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
             try (Source in = source(file)) {
                 if (in != null) {
                     copy(file, in, out);

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.io;
 
+import dev.lockstep.raft.spi.PrivateFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -93,7 +94,7 @@ public final class DirectoryLock implements Closeable {
                     return null;
                 }
             }
-            FileChannel channel = FileChannel.open(file, options);
+            FileChannel channel = PrivateFiles.open(file, options);
             boolean keep = false;
             try {
                 FileLock lock = channel.tryLock(0, Long.MAX_VALUE, shared);

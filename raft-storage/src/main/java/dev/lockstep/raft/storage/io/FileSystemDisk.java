@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.Directories;
+import dev.lockstep.raft.spi.PrivateFiles;
 import dev.lockstep.raft.storage.Disk;
 import java.io.Closeable;
 import java.io.IOException;
@@ -116,7 +117,11 @@ public final class FileSystemDisk implements Disk {
             missing.push(at);
         }
         for (Path path : missing) {
-            Files.createDirectories(path);
+            if (path.equals(absolute)) {
+                PrivateFiles.createDirectory(path);
+            } else {
+                Files.createDirectories(path); // other services may keep their data beside it
+            }
             Path parent = path.getParent();
             if (parent != null) {
                 syncing.sync(parent); // or a crash could lose the directory and its votes
@@ -192,7 +197,7 @@ public final class FileSystemDisk implements Disk {
     public File create(String name) throws IOException {
         try {
             // Two steps, so that repeating the second does not find the file in its way.
-            Path path = descriptors.open(() -> Files.createFile(directory.resolve(name)));
+            Path path = descriptors.open(() -> PrivateFiles.createFile(directory.resolve(name)));
             return descriptors.open(() -> ChannelFile.open(path, writePolicy));
         } catch (IOException e) {
             throw DiskFullDetector.translate(directory, e);

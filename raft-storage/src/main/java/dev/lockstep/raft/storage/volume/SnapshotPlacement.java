@@ -6,6 +6,7 @@ import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.io.FileNames;
+import dev.lockstep.raft.storage.io.FileSystemDisk;
 import dev.lockstep.raft.storage.meta.VolumeIdentity;
 import dev.lockstep.raft.storage.meta.VolumeLink;
 import dev.lockstep.raft.storage.meta.VolumeStamp;
@@ -61,12 +62,17 @@ public final class SnapshotPlacement implements Closeable {
     /** Measures the space of the log's volume, and of the snapshots' if they have their own. */
     public List<LogStore.Volume> volumes() throws IOException {
         return volume == null
-                ? List.of(measure("log and snapshot", log))
-                : List.of(measure("log", log), measure("snapshot", disk()));
+                ? List.of(measure("log and snapshot", log, log))
+                : List.of(measure("log", log, log), measure("snapshot", disk(), volume));
     }
 
-    private static LogStore.Volume measure(String contents, Disk disk) throws IOException {
-        return new LogStore.Volume(contents, disk.usableBytes(), disk.totalBytes());
+    private static LogStore.Volume measure(String contents, Disk disk, Disk location)
+            throws IOException {
+        return new LogStore.Volume(
+                contents,
+                disk.usableBytes(),
+                disk.totalBytes(),
+                location instanceof FileSystemDisk files ? files.path() : null);
     }
 
     /**
