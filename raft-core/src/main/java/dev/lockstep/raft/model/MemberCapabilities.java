@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
  * and never in a state machine: replicas get different results.
  *
  * @param featureLevel the lowest feature level of the members' Lockstep versions. It is 0 if a
- *     member predates feature levels or is not connected, or if the configuration is not known to
- *     be committed. Application versions are independent of it
+ *     member predates feature levels or has never been reached, or if the configuration is not
+ *     known to be committed. Application versions are independent of it
  * @param memoryBytes the smallest known memory budget of this host and the members that hold state
  * @param smallestMember a host with that budget, or null if no other is known to have more
  */
@@ -37,8 +37,8 @@ public record MemberCapabilities(
     }
 
     /**
-     * Returns the quota that a leader may set. A member that is not connected may be the smallest,
-     * or return on an older version, so it prevents a first quota and an increase.
+     * Returns the quota that a leader may set. A member whose level is unknown may be the smallest,
+     * or run an older version, so it prevents a first quota and an increase.
      *
      * @param currentBytes the quota in force, or 0 for none
      */

@@ -128,17 +128,17 @@ final class OpenGroup implements RaftGroup {
 
     @Override
     public int lowestApplicationVersion() {
-        return attributes.lowestApplicationVersion(handle.view().configuration());
+        return attributes.capabilities().lowestApplicationVersion(handle.view().configuration());
     }
 
     @Override
     public MemberCapabilities capabilities() {
-        return attributes.capabilities(handle.view().configuration());
+        return attributes.capabilities().capabilities(handle.view().configuration());
     }
 
     @Override
     public Map<NodeId, Integer> featureLevels() {
-        return attributes.featureLevels(handle.view().configuration());
+        return attributes.capabilities().featureLevels(handle.view().configuration());
     }
 
     @Override

@@ -198,12 +198,13 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      * this host and all {@link #members}, including learners and witnesses. Does not block or send
      * messages.
      *
-     * <p>The result drops whenever a member disconnects. Use it to decide when to propose a command
-     * that enables a version, and let the state machine remember that command. Ask on the leader or
-     * after a linearizable read, because a lagging replica may not know all members. Never ask in a
-     * state machine: replicas get different results.
+     * <p>A member that is down counts with the version that it last advertised, also after this
+     * host restarts. The result drops when a member returns with a lower version. Use it to decide
+     * when to propose a command that enables a version, and let the state machine remember that
+     * command. Ask on the leader or after a linearizable read, because a lagging replica may not
+     * know all members. Never ask in a state machine: replicas get different results.
      *
-     * @return 0 if a member advertises no version or is not connected to this host, or if the
+     * @return 0 if a member advertises no version or has never been reached, or if the
      *     configuration is not known to be committed
      */
     default int lowestApplicationVersion() {
@@ -219,8 +220,8 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
     }
 
     /**
-     * Returns the feature level that each member reported on its latest connection to this host,
-     * even if it is down now, or 0 if it reported none. Does not block.
+     * Returns the feature level that each member last reported, even if it is down now, or 0 if it
+     * reported none. Does not block.
      *
      * @return an empty map if the configuration is not known to be committed
      */

@@ -2,7 +2,6 @@ package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.message.AttributesReply;
 import dev.lockstep.raft.message.RequestAttributes;
-import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
@@ -14,7 +13,6 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Exchanges attributes with every connected host.
@@ -23,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * therefore cannot restore an older value or one from an earlier boot. A host announces a change by
  * sending a request itself: the new version in it makes the peer ask back. Requests are retried
  * until they get a response or the connection ends.
+ *
+ * <p>The {@linkplain HostCapabilities capabilities} among the attributes go to a {@link
+ * CapabilityTable}, and each reply relays that table's observations.
  *
  * <p>The public methods are thread-safe. The others are confined to the first core loop.
  */
@@ -46,24 +47,18 @@ public final class AttributeExchange {
     private final ReplicaId self;
     private final SplittableRandom ids;
     private final Map<NodeId, Peer> peers = new ConcurrentSkipListMap<>();
-    private volatile LibraryAttributes library;
+    private final CapabilityTable table;
+    private final CapabilityRecorder recorder;
     private volatile HostAttributes own;
     private long version;
+    private boolean relayScheduled;
 
     private static final class Peer {
         final NodeId node;
         volatile Map<String, String> attributes = Map.of();
 
-        /** Valid for one connection only: an unreachable host may return on older code. */
-        volatile int applicationVersion;
-
-        /** Like the application version, the feature level is valid for one connection only. */
-        volatile LibraryAttributes library = LibraryAttributes.UNKNOWN;
-
-        /** The level of the latest connection, which outlasts it. */
-        volatile int lastFeatureLevel;
-
         boolean connected;
+        long connections;
         long announcedVersion = NONE;
         long pendingRequest = NONE;
 
@@ -72,13 +67,20 @@ public final class AttributeExchange {
         }
     }
 
-    AttributeExchange(CoreLoop loop, HostIdentity identity, HostAttributes initial) {
+    AttributeExchange(
+            CoreLoop loop,
+            HostIdentity identity,
+            HostAttributes initial,
+            CapabilityTable table,
+            CapabilityRecorder recorder) {
         this.loop = loop;
+        this.table = table;
+        this.recorder = recorder;
         this.self = new ReplicaId(identity.node(), identity.incarnation());
         this.ids = new SplittableRandom(identity.bootNonce() ^ identity.incarnation().hashCode());
         this.own = initial;
         this.version = nextId();
-        this.library = LibraryAttributes.own(loop.budget().limitBytes());
+        updateOwnCapabilities();
     }
 
     /** Sets one of this host's attributes, or removes it if the value is empty. */
@@ -90,14 +92,21 @@ public final class AttributeExchange {
 
     /** Advertises the current memory budget, from which leaders derive quotas. */
     void memoryChanged() {
-        library = LibraryAttributes.own(loop.budget().limitBytes());
+        updateOwnCapabilities();
         loop.post(this::announce);
     }
 
     private synchronized boolean update(String key, String value) {
         HostAttributes before = own;
         own = before.with(key, value);
+        updateOwnCapabilities();
         return !own.values().equals(before.values());
+    }
+
+    private synchronized void updateOwnCapabilities() {
+        table.setOwn(
+                HostCapabilities.of(
+                        own, MemberCapabilities.CURRENT_LEVEL, loop.budget().limitBytes()));
     }
 
     /** Returns the known attributes of a host, which may be this one. */
@@ -109,58 +118,8 @@ public final class AttributeExchange {
         return peer == null ? Map.of() : peer.attributes;
     }
 
-    /** Returns the lowest application version of the members, or 0 if it is not certain. */
-    public int lowestApplicationVersion(@Nullable Configuration members) {
-        if (members == null || !members.committed()) {
-            return 0; // an uncommitted removal can be undone
-        }
-        int lowest = own.applicationVersion();
-        for (ReplicaId member : members.membership().replicas()) {
-            if (!member.node().equals(self.node())) {
-                Peer peer = peers.get(member.node());
-                lowest = Math.min(lowest, peer == null ? 0 : peer.applicationVersion);
-            }
-        }
-        return lowest;
-    }
-
-    /** Returns the lowest feature level and memory budget of this host and the members. */
-    public MemberCapabilities capabilities(@Nullable Configuration members) {
-        long memoryBytes = library.memoryBytes();
-        if (members == null) {
-            return new MemberCapabilities(0, memoryBytes);
-        }
-        int level = members.committed() ? library.featureLevel() : 0;
-        NodeId smallest = self.node();
-        long largestBytes = memoryBytes;
-        for (ReplicaId member : members.membership().replicas()) {
-            if (!member.node().equals(self.node())) {
-                Peer peer = peers.get(member.node());
-                LibraryAttributes theirs = peer == null ? LibraryAttributes.UNKNOWN : peer.library;
-                level = Math.min(level, theirs.featureLevel());
-                long bytes = theirs.memoryBytes();
-                if (!member.isWitness() && bytes != LibraryAttributes.UNKNOWN.memoryBytes()) {
-                    smallest = bytes < memoryBytes ? member.node() : smallest;
-                    memoryBytes = Math.min(memoryBytes, bytes);
-                    largestBytes = Math.max(largestBytes, bytes);
-                }
-            }
-        }
-        return new MemberCapabilities(
-                level, memoryBytes, memoryBytes < largestBytes ? smallest : null);
-    }
-
-    /** Returns each member's last known feature level, or none if the members are not certain. */
-    public Map<NodeId, Integer> featureLevels(@Nullable Configuration members) {
-        Map<NodeId, Integer> levels = new TreeMap<>();
-        if (members != null && members.committed()) {
-            for (ReplicaId member : members.membership().replicas()) {
-                Peer peer = peers.get(member.node());
-                levels.put(member.node(), peer == null ? 0 : peer.lastFeatureLevel);
-            }
-            levels.replace(self.node(), library.featureLevel());
-        }
-        return Collections.unmodifiableMap(levels);
+    public CapabilityTable capabilities() {
+        return table;
     }
 
     private void announce() {
@@ -171,27 +130,33 @@ public final class AttributeExchange {
     void connected(NodeId node) {
         Peer peer = peer(node);
         peer.connected = true;
-        peer.applicationVersion = 0;
         peer.attributes = Map.of(); // it may have restarted, on a version that never replies
-        peer.library = LibraryAttributes.UNKNOWN;
-        peer.lastFeatureLevel = 0;
+        table.forgetConnection(node);
         request(peer);
+        long connection = ++peer.connections;
+        after(
+                loop.failureDetector().electionTimeoutNanos(),
+                () -> {
+                    if (peer.connected
+                            && peer.connections == connection
+                            && !table.hasAnswered(node)) {
+                        observe(node, HostCapabilities.NONE);
+                    }
+                });
     }
 
     void disconnected(NodeId node) {
         Peer peer = peer(node);
         peer.connected = false;
-        peer.applicationVersion = 0;
-        peer.library = new LibraryAttributes(0, peer.library.memoryBytes());
         peer.pendingRequest = NONE;
+        table.forgetConnection(node);
     }
 
     void onRequest(NodeId from, RequestAttributes request) {
-        loop.send(
-                from,
-                self,
-                NO_GROUP,
-                new AttributesReply(request.id(), library.addTo(own.values())));
+        Map<String, String> all = new TreeMap<>(own.values());
+        all.putAll(table.own().values());
+        all.putAll(table.export());
+        loop.send(from, self, NO_GROUP, new AttributesReply(request.id(), all));
         Peer peer = peer(from);
         // A delayed request from before the peer's first announcement must not undo it.
         if (request.version() != NONE && request.version() != peer.announcedVersion) {
@@ -204,10 +169,37 @@ public final class AttributeExchange {
         Peer peer = peer(from);
         if (peer.pendingRequest != NONE && reply.id() == peer.pendingRequest) {
             peer.pendingRequest = NONE;
-            peer.attributes = LibraryAttributes.removeFrom(reply.attributes());
-            peer.library = LibraryAttributes.in(reply.attributes());
-            peer.lastFeatureLevel = peer.library.featureLevel();
-            peer.applicationVersion = HostAttributes.applicationVersionIn(reply.attributes());
+            Map<String, String> visible = new TreeMap<>(reply.attributes());
+            visible.keySet()
+                    .removeIf(
+                            key ->
+                                    HostCapabilities.isHidden(key)
+                                            || CapabilityTable.isObservation(key));
+            peer.attributes = Collections.unmodifiableMap(visible);
+            if (table.merge(reply.attributes())) {
+                observationsChanged();
+            }
+            observe(from, HostCapabilities.in(reply.attributes()));
+        }
+    }
+
+    private void observe(NodeId node, HostCapabilities capabilities) {
+        if (table.observe(node, capabilities, loop.clock().wallMillis())) {
+            observationsChanged();
+        }
+    }
+
+    /** The delay lets one announcement cover all hosts that connect at a start. */
+    private void observationsChanged() {
+        recorder.changed();
+        if (!relayScheduled) {
+            relayScheduled = true;
+            after(
+                    FIRST_RETRY_NANOS,
+                    () -> {
+                        relayScheduled = false;
+                        announce();
+                    });
         }
     }
 
@@ -222,11 +214,12 @@ public final class AttributeExchange {
         if (peer.pendingRequest == id) {
             loop.send(peer.node, self, NO_GROUP, new RequestAttributes(id, version));
             long nextNanos = Math.min(retryNanos + retryNanos / BACKOFF_DIVISOR, MAX_RETRY_NANOS);
-            loop.loop()
-                    .at(
-                            loop.clock().nanoTime() + retryNanos,
-                            () -> loop.post(() -> send(peer, id, nextNanos)));
+            after(retryNanos, () -> send(peer, id, nextNanos));
         }
+    }
+
+    private void after(long delayNanos, Runnable task) {
+        loop.loop().at(loop.clock().nanoTime() + delayNanos, () -> loop.post(task));
     }
 
     private long nextId() {

@@ -9,16 +9,14 @@ import java.util.TreeMap;
 public final class HostAttributes {
     public static final HostAttributes NONE = new HostAttributes(Map.of());
 
-    private static final String APPLICATION_VERSION = "application-version";
+    static final String APPLICATION_VERSION = "application-version";
     private static final int MAX_KEYS = 32;
     private static final int MAX_BYTES = 2048;
 
     private final Map<String, String> values;
-    private final int applicationVersion;
 
     private HostAttributes(Map<String, String> values) {
         this.values = Collections.unmodifiableMap(values);
-        this.applicationVersion = applicationVersionIn(values);
     }
 
     /** Returns a copy with the key set, or removed if the value is empty. */
@@ -60,17 +58,6 @@ public final class HostAttributes {
                     "the application version must be at least 1: " + version);
         }
         return with(APPLICATION_VERSION, Integer.toString(version));
-    }
-
-    int applicationVersion() {
-        return applicationVersion;
-    }
-
-    /** Returns the application version in a host's attributes, or 0 if it is missing or invalid. */
-    static int applicationVersionIn(Map<String, String> values) {
-        String text = values.getOrDefault(APPLICATION_VERSION, "");
-        long version = text.matches("[0-9]{1,10}") ? Long.parseLong(text) : 0;
-        return version <= Integer.MAX_VALUE ? (int) version : 0;
     }
 
     private static long size(String text) {

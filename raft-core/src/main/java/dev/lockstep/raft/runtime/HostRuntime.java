@@ -211,8 +211,13 @@ public final class HostRuntime {
                         logEvents,
                         metrics,
                         spans);
-        attributes = new AttributeExchange(hostLoops.first(), self, parts.attributes());
-        SessionMemory sessions = new SessionMemory(memory::limitBytes, attributes::capabilities);
+        CapabilityTable capabilities = new CapabilityTable(self.node());
+        CapabilityRecorder recorder = new CapabilityRecorder(capabilities, store, logLoop, clock);
+        recorder.load();
+        attributes =
+                new AttributeExchange(
+                        hostLoops.first(), self, parts.attributes(), capabilities, recorder);
+        SessionMemory sessions = new SessionMemory(memory::limitBytes, capabilities::capabilities);
         groups =
                 new HostGroups(
                         open,

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.WrittenLog;
 import java.io.IOException;
@@ -273,6 +274,25 @@ public interface LogStore extends AutoCloseable {
     /** Returns the durable record of peers' boots. The default is {@link PeerBoots#NONE}. */
     default PeerBoots peerBoots() {
         return PeerBoots.NONE;
+    }
+
+    /**
+     * Durably and atomically replaces the host's record of the features that its peers support.
+     * Called on the log thread, when a peer connects. A failure leaves the store usable. The
+     * default stores nothing: after a restart, new features then wait until a running host knows
+     * every member.
+     *
+     * @param record opaque bytes, less than 1 MiB
+     * @throws IOException if the record may not be durable
+     */
+    default void recordCapabilities(Payload record) throws IOException {}
+
+    /**
+     * Returns the latest {@linkplain #recordCapabilities record}, or an empty payload (the default)
+     * if there is none or it is unreadable. Called once, when the host starts.
+     */
+    default Payload recordedCapabilities() {
+        return Payload.EMPTY;
     }
 
     /** Returns the snapshot store for the same replicas. */

@@ -36,6 +36,16 @@ class FeatureGateSimulationTest {
     }
 
     @Test
+    void memberThatIsDownKeepsItsLevelWhenTheOthersRestart() {
+        simulation.pass(Duration.ofSeconds(2));
+        simulation.nodes.forEach(SimulatedNode::kill);
+        first.startIfDown();
+        second.startIfDown();
+        simulation.pass(Duration.ofSeconds(10));
+        assertThat(failureOf(first.group.propose(NEW_COMMAND))).isNull();
+    }
+
+    @Test
     void unknownMemberBlocksNewCommandsUntilItConnects() {
         restartWithoutThird();
         simulation.pass(Duration.ofSeconds(10));
@@ -60,6 +70,7 @@ class FeatureGateSimulationTest {
         simulation.pass(Duration.ofSeconds(2));
         assertThat(failureOf(first.group.propose(NEW_COMMAND))).isNull();
         simulation.nodes.forEach(SimulatedNode::kill);
+        simulation.nodes.forEach(SimulatedNode::forgetCapabilities);
         first.startIfDown();
         for (int i = 0; i < 20; i++) {
             assertThat(first.group.propose(NEW_COMMAND))
@@ -87,7 +98,9 @@ class FeatureGateSimulationTest {
     }
 
     private void restartWithoutThird() {
+        simulation.pass(Duration.ofSeconds(2));
         simulation.nodes.forEach(SimulatedNode::kill);
+        simulation.nodes.forEach(SimulatedNode::forgetCapabilities);
         first.startIfDown();
         second.startIfDown();
     }

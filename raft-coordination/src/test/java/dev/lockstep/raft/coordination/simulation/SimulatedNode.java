@@ -87,6 +87,15 @@ final class SimulatedNode {
         disk.losePower();
     }
 
+    /** Makes a stopped host forget what the others support. */
+    void forgetCapabilities() {
+        try {
+            disk.mount().delete("capabilities");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     boolean isLeader() {
         return process.alive() && group.status().role() == Role.LEADER;
     }

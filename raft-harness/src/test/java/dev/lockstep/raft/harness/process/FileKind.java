@@ -12,6 +12,7 @@ enum FileKind {
     IDENTITY("identity"),
     LOCK("lock"),
     PEERS("peers"),
+    CAPABILITIES("capabilities"),
     SEGMENT("wal-[0-9a-f]{16}\\.log"),
     SPARE("wal-[0-9a-f]{16}\\.spare"),
     SNAPSHOT("snap-[0-9a-f]{16}-[0-9a-f]{16}-[0-9a-f]{16}\\.dat"),

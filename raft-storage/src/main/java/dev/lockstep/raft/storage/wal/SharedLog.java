@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.WrittenLog;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -21,6 +22,7 @@ import dev.lockstep.raft.storage.index.ReplicaLog;
 import dev.lockstep.raft.storage.index.Replicas;
 import dev.lockstep.raft.storage.index.WriteValidator;
 import dev.lockstep.raft.storage.io.IoExecutors;
+import dev.lockstep.raft.storage.meta.CapabilitiesFile;
 import dev.lockstep.raft.storage.meta.FaultFiles;
 import dev.lockstep.raft.storage.meta.PeerBootStore;
 import dev.lockstep.raft.storage.recovery.Recovery;
@@ -48,6 +50,7 @@ public final class SharedLog implements LogStore {
     /** Above this size, a second batch costs less than leaving the CPU idle during the first. */
     private static final long BYTES_PER_SYNC = 1 << 20;
 
+    private final Disk disk;
     private final Closeable lock;
     private final SnapshotPlacement placement;
     private final HostIdentity identity;
@@ -79,6 +82,7 @@ public final class SharedLog implements LogStore {
             IoExecutors executors)
             throws IOException {
         this.guard = new FailStopGuard(disk);
+        this.disk = disk;
         this.lock = lock;
         this.placement = placement;
         this.identity = identity;
@@ -296,6 +300,17 @@ public final class SharedLog implements LogStore {
     @Override
     public List<Volume> volumes() throws IOException {
         return placement.volumes();
+    }
+
+    @Override
+    public void recordCapabilities(Payload record) throws IOException {
+        guard.checkUsable();
+        CapabilitiesFile.write(disk, record);
+    }
+
+    @Override
+    public Payload recordedCapabilities() {
+        return CapabilitiesFile.read(disk);
     }
 
     @Override

@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.WrittenLog;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -181,6 +182,16 @@ final class WatchedLogStore implements LogStore {
         Fault fault = store.recordedFault(group);
         isHaltedAtOpen |= fault != null && !hasRecovered;
         return fault;
+    }
+
+    @Override
+    public void recordCapabilities(Payload record) throws IOException {
+        store.recordCapabilities(record);
+    }
+
+    @Override
+    public Payload recordedCapabilities() {
+        return store.recordedCapabilities();
     }
 
     @Override

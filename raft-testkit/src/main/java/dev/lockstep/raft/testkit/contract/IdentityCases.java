@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.HardState;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.StorageException;
@@ -68,6 +69,20 @@ abstract class IdentityCases extends StorageCases {
                     wiped.replica(GROUP).id(),
                     "a new replica must have a random incarnation");
         }
+    }
+
+    @Test
+    void latestRecordOfCapabilitiesSurvivesARestart() throws IOException {
+        assertEquals(Payload.EMPTY, store().recordedCapabilities(), "a new storage has no record");
+        Payload latest = Payload.of("latest");
+        store().recordCapabilities(Payload.of("earlier ".repeat(30_000)));
+        store().recordCapabilities(latest);
+        reopen();
+        Payload found = store().recordedCapabilities();
+        Assumptions.assumeTrue(
+                found.size() > 0,
+                "implement LogStore.recordCapabilities, or a restart forgets what members support");
+        assertEquals(latest, found, "each record must replace the previous one");
     }
 
     @Test

@@ -178,14 +178,36 @@ class SessionQuotaSimulationTest {
     }
 
     @Test
-    void memberThatIsDownPreventsAQuotaButNotTheLocalLimit() throws IOException {
-        RaftGroup group = openAll(1);
-        pass(1000);
+    void memberThatIsDownStillDeterminesTheQuotaAfterARestart() throws IOException {
+        RaftGroup group = restartWithoutThird(false);
         assertThat(group.capabilities())
                 .isEqualTo(new MemberCapabilities(MemberCapabilities.CURRENT_LEVEL, 4 * MIB, N3));
-        kill(N3);
+        SessionId session = await(group.openSession()).id();
+        for (int sequence = 1; sequence <= 12; sequence++) {
+            Throwable unused = hoard(group, session, sequence, 256 << 10);
+            pass(20);
+        }
+        assertThat(group.sessionQuota().quotaBytes()).isEqualTo(MIB);
+    }
+
+    private RaftGroup restartWithoutThird(boolean forgetsIt) throws IOException {
+        openAll(1);
+        pass(1000);
+        NODES.forEach(this::kill);
+        for (NodeId node : NODES.subList(0, 2)) {
+            if (forgetsIt) {
+                disks.get(node).mount().delete("capabilities");
+            }
+            open(node, 1);
+        }
         pass(10_000);
-        assertThat(group.capabilities()).isEqualTo(new MemberCapabilities(0, 4 * MIB, N3));
+        return groups.get(N1).get(0);
+    }
+
+    @Test
+    void unknownMemberPreventsAQuotaButNotTheLocalLimit() throws IOException {
+        RaftGroup group = restartWithoutThird(true);
+        assertThat(group.capabilities()).isEqualTo(new MemberCapabilities(0, 16 * MIB));
         SessionId session = await(group.openSession()).id();
         for (int sequence = 1; sequence <= 60; sequence++) {
             assertThat(hoard(group, session, sequence, 256 << 10)).isNull();
