@@ -253,6 +253,22 @@ class ApplicationVersionTest {
     }
 
     @Test
+    void restartOfTheLastOldMemberNeitherRaisesNorLowersTheVersion() throws IOException {
+        start(1, N3);
+        RaftGroup group = start(2, N1, N2);
+        assertThat(settledVersion(group)).isEqualTo(1);
+        for (int restart = 0; restart < 5; restart++) {
+            kill(N3);
+            host(N3).applicationVersion(1).start().open("g", new EmptyMachine());
+            assertThat(
+                            time.runUntil(
+                                    () -> group.lowestApplicationVersion() != 1,
+                                    Duration.ofSeconds(5).toNanos()))
+                    .isFalse();
+        }
+    }
+
+    @Test
     void memberThatNeverAnswersSupportsNothing() throws IOException {
         RaftGroup group = start(2, N1, N2, N3);
         kill(N3);
