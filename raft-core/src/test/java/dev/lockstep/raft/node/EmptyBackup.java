@@ -18,11 +18,12 @@ import java.util.List;
 import java.util.UUID;
 
 /** Creates valid backups without a running host. */
-final class EmptyBackup implements ReplicaData {
+public final class EmptyBackup implements ReplicaData {
     private EmptyBackup() {}
 
     /** Returns a backup's bytes. Different values of {@code history} mean different bootstraps. */
-    static byte[] of(Path scratch, String cluster, String group, long history) throws IOException {
+    public static byte[] of(Path scratch, String cluster, String group, long history)
+            throws IOException {
         NodeId node = NodeId.of("n1");
         Membership members = Membership.ofVoters(List.of(new ReplicaId(node, new UUID(0, 1))));
         Path file = scratch.resolve(UUID.randomUUID().toString());
