@@ -8,7 +8,9 @@ import dev.lockstep.examples.kv.store.Request;
 import dev.lockstep.examples.kv.store.SetReplyMode;
 import dev.lockstep.examples.kv.store.Write;
 import dev.lockstep.examples.kv.value.Condition;
+import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.Role;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -54,6 +56,29 @@ class ExpiryTickerTest {
         ticker.tick();
         group.release();
         assertThat(group.log()).hasSize(2);
+    }
+
+    @Test
+    void proposesAgainAfterAFailedTick() {
+        set("k", 100);
+        clock.advance(100);
+        group.failNext(new OutcomeUnknown("the leader was lost"));
+        ticker.tick();
+        assertThat(store.counts().keys()).isOne();
+        ticker.tick();
+        assertThat(store.counts().keys()).isZero();
+    }
+
+    @Test
+    void proposesOnlyWhileItsReplicaLeads() {
+        set("k", 100);
+        clock.advance(100);
+        group.role(Role.FOLLOWER);
+        ticker.tick();
+        assertThat(group.log()).hasSize(1);
+        group.role(Role.LEADER);
+        ticker.tick();
+        assertThat(store.counts().keys()).isZero();
     }
 
     private void set(String key, long lifetimeMillis) {
