@@ -136,6 +136,30 @@ class SessionQuotaTest {
     }
 
     @Test
+    void quotaLastsUntilTheLastSessionEnds() {
+        limit(2000);
+        assertThat(state.sessionQuotaBytes()).as("without sessions").isZero();
+        SessionId first = open(1);
+        SessionId second = open(2);
+        limit(2000);
+        assertThat(limit(0).outcome()).isEqualTo(Outcome.MALFORMED);
+        change(new SessionChange.Close(first));
+        assertThat(state.sessionQuotaBytes()).isEqualTo(2000);
+        change(new SessionChange.Close(second));
+        assertThat(state.sessionQuotaBytes()).isZero();
+    }
+
+    @Test
+    void replicasWithDifferentQuotasHaveDifferentHashes() {
+        SessionTable table = new SessionTable();
+        Payload open = new SessionChange.Open(1, 100, 100, 1000).encode();
+        table.change(new Entry(1, 1, EntryKind.SESSION, 0, open));
+        long withoutQuota = table.hash();
+        table.quotaBytes(2000);
+        assertThat(table.hash()).isNotEqualTo(withoutQuota);
+    }
+
+    @Test
     void snapshotHasTheNewFormatOnlyWhileThereIsAQuota() {
         SessionId session = open(1);
         command(session, 1, 1, 5000);

@@ -9,9 +9,14 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedMap;
+import dev.lockstep.raft.coordination.client.Connection;
 import dev.lockstep.raft.coordination.client.QuotaKeeper;
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
+import dev.lockstep.raft.coordination.state.BucketTable;
+import dev.lockstep.raft.coordination.state.CoordinationMachine;
+import dev.lockstep.raft.coordination.state.RateLimit;
+import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
@@ -28,12 +33,16 @@ import dev.lockstep.raft.testkit.sim.SchedulingDelays;
 import dev.lockstep.raft.testkit.sim.SimulatedProcess;
 import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -151,6 +160,64 @@ class QuotaSimulationTest {
         open(N3, 16 * MIB);
         pass(10_000);
         commit(put("after the smallest member has grown", 256 << 10));
+    }
+
+    @Test
+    void leaderStillChangesTheQuotaAfterAnAttemptHasFailed() throws IOException {
+        openAll();
+        RaftGroup group = (RaftGroup) members.get(N1).group();
+        await(((RaftGroup) members.get(group.status().leader()).group()).transferLeadership(N1));
+        for (int i = 0; i < 4; i++) {
+            commit(put("k" + i, 200 << 10));
+        }
+        long written = group.status().lastIndex();
+        kill(NODES.get(1));
+        kill(N3);
+        pass(120_000);
+        assertThat(group.status().lastIndex()).as("the attempt").isEqualTo(written + 1);
+
+        open(NODES.get(1));
+        pass(10_000);
+        open(N3, 16 * MIB);
+        pass(10_000);
+        assertThat(group.status().leader()).isEqualTo(N1);
+        assertThat(members.get(N1).quotas().get("data").quotaBytes()).isEqualTo(4 * MIB);
+    }
+
+    /** Only a command drops refilled limiters, and the local limit refuses new ones. */
+    @Test
+    void fullRateLimitersRecoverBesideAnOlderMember() throws IOException {
+        List<RaftGroup> groups = new ArrayList<>();
+        for (NodeId node : NODES) {
+            CoordinationMachine machine = new CoordinationMachine();
+            RaftGroup group = start(node, 4 * MIB).open("coordination", machine);
+            groups.add(group);
+            var connection = new Connection(group, MachineClock.exact(time), processes.get(node));
+            RaftGroup view = withCapabilities(group, new MemberCapabilities(0, 64 << 10));
+            connection.loop().execute(new QuotaKeeper(connection, view, machine.quota())::run);
+        }
+        pass(5000);
+        IntConsumer take =
+                i -> {
+                    RateLimit limit = new RateLimit("r" + i, 1, 1, 10_000);
+                    await(groups.get(0).propose(BucketTable.request(limit, 1)));
+                    pass(10);
+                };
+        assertThatThrownBy(() -> IntStream.range(100, 200).forEach(take))
+                .hasMessageContaining("quota for rate limiters is 4096 bytes");
+        pass(15_000);
+        take.accept(200);
+    }
+
+    private static RaftGroup withCapabilities(RaftGroup group, MemberCapabilities members) {
+        return (RaftGroup)
+                Proxy.newProxyInstance(
+                        RaftGroup.class.getClassLoader(),
+                        new Class<?>[] {RaftGroup.class},
+                        (proxy, method, arguments) ->
+                                method.getName().equals("capabilities")
+                                        ? members
+                                        : method.invoke(group, arguments));
     }
 
     @Test
