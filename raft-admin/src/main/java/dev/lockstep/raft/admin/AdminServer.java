@@ -75,6 +75,24 @@ public final class AdminServer implements HostExtension, AutoCloseable {
         return new Builder();
     }
 
+    /**
+     * Checks that this endpoint can take the place of a configured one.
+     *
+     * @throws IllegalArgumentException if it lacks that one's token, or has weaker TLS options
+     */
+    public void requireGuardsOf(AdminServer configured) {
+        if (configured.token != null && !configured.token.equals(token)) {
+            throw new IllegalArgumentException(
+                    "the admin endpoint built in code drops or replaces the configured admin.token;"
+                            + " start from AdminConfig.builder(config), and set the token in one place only");
+        }
+        if (configured.tls != null && (tls == null || !tls.isAsStrictAs(configured.tls))) {
+            throw new IllegalArgumentException(
+                    "the admin endpoint built in code drops or replaces the configured admin.tls.*;"
+                            + " start from AdminConfig.builder(config), and set TLS in one place only");
+        }
+    }
+
     /** Returns the bound port, or 0 before the host has started. */
     public int port() {
         return port;
@@ -233,6 +251,7 @@ public final class AdminServer implements HostExtension, AutoCloseable {
         private @Nullable TlsOptions tls;
         private @Nullable Supplier<String> metrics;
         private boolean metricsPerGroup = true;
+        private @Nullable AdminServer kept;
 
         private Builder() {}
 
@@ -326,9 +345,23 @@ public final class AdminServer implements HostExtension, AutoCloseable {
             return this;
         }
 
+        /**
+         * Makes {@link #build} and {@link #start} fail if a later call replaces the current token
+         * or weakens the current TLS options. A builder from {@code AdminConfig} keeps the
+         * configured settings so.
+         */
+        public Builder keepGuards() {
+            kept = build();
+            return this;
+        }
+
         /** Creates an endpoint to pass to {@link RaftHost.Builder#extension}. */
         public AdminServer build() {
-            return new AdminServer(this);
+            AdminServer server = new AdminServer(this);
+            if (kept != null) {
+                server.requireGuardsOf(kept);
+            }
+            return server;
         }
 
         /**

@@ -19,8 +19,9 @@ public interface Authorizer {
     }
 
     /**
-     * Returns whether a client may perform an operation. Called for every request on the server's
-     * network thread, so it must be fast and must not block. An exception denies the request.
+     * Returns whether a client may perform an operation. Called for every request, and again before
+     * its result or events are sent. It runs on the server's network thread, so it must be fast and
+     * must not block. An exception denies the request.
      *
      * <p>A client that is allowed any operation on a group may learn its members' addresses. The
      * server asks about each operation in turn to decide that.

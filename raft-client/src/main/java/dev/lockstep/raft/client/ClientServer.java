@@ -11,9 +11,11 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,8 +65,12 @@ public final class ClientServer implements AutoCloseable {
         private @Nullable Address advertise;
         private @Nullable TlsOptions tls;
         private @Nullable Authorizer authorizer;
-        private boolean plaintext;
-        private boolean clientCertificates = true;
+        private final List<Authorizer> keptAuthorizers = new ArrayList<>();
+        private @Nullable Boolean plaintext;
+        private @Nullable Boolean clientCertificates;
+        private @Nullable TlsOptions keptTls;
+        private boolean keepsClientCertificates;
+        private boolean forbidsPlaintext;
         private int maxConnections = 4096;
         private int maxConnectionsPerClient = 256;
         private int maxRequestsPerClient = 16_384;
@@ -116,9 +122,43 @@ public final class ClientServer implements AutoCloseable {
             return this;
         }
 
-        /** Sets the authorizer. Default: every client that can connect may use every group. */
+        /**
+         * Sets the authorizer, in place of an earlier one that was not {@linkplain #keepAuthorizer
+         * kept}. Default: every client that can connect may use every group.
+         */
         public Builder authorizer(Authorizer authorizer) {
-            this.authorizer = Objects.requireNonNull(authorizer, "authorizer");
+            Objects.requireNonNull(authorizer, "authorizer");
+            if (this.authorizer != null && !this.authorizer.equals(authorizer)) {
+                ServerRuntime.LOG.warn(
+                        "A client server's authorizer was replaced and no longer applies. To apply both, call keepAuthorizer() in between");
+            }
+            this.authorizer = authorizer;
+            return this;
+        }
+
+        /**
+         * Keeps the current authorizer, if any, in force beside those that are set later. A request
+         * must pass all of them. A builder from {@code HostConfig} keeps the configured token so.
+         */
+        public Builder keepAuthorizer() {
+            if (authorizer != null) {
+                keptAuthorizers.add(authorizer);
+                authorizer = null;
+            }
+            return this;
+        }
+
+        /**
+         * Makes {@link #start} fail if a later call {@linkplain TlsOptions#isAsStrictAs weakens}
+         * the current TLS options, stops requiring client certificates, or reverses {@code
+         * plaintext(false)}. A builder from {@code HostConfig} keeps the configured settings so.
+         */
+        public Builder keepTls() {
+            checkKeptTls();
+            keptTls = tls;
+            keepsClientCertificates |=
+                    needsCertificate() || Objects.equals(clientCertificates, true);
+            forbidsPlaintext |= Objects.equals(plaintext, false);
             return this;
         }
 
@@ -234,7 +274,34 @@ public final class ClientServer implements AutoCloseable {
             }
         }
 
+        private boolean needsCertificate() {
+            return tls != null && !Objects.equals(clientCertificates, false);
+        }
+
+        private List<Authorizer> authorizers() {
+            return Stream.concat(keptAuthorizers.stream(), Stream.ofNullable(authorizer))
+                    .distinct()
+                    .toList();
+        }
+
+        private void checkKeptTls() {
+            if (keptTls != null && tls != null && !tls.isAsStrictAs(keptTls)) {
+                throw new IllegalArgumentException(
+                        "tls(...) replaces the CAs, protocols or ciphers of client-server.tls.*; set TLS in one place only");
+            }
+            if (keepsClientCertificates && Objects.equals(clientCertificates, false)) {
+                throw new IllegalArgumentException(
+                        "clientCertificates(false) turns off certificates that the configuration requires; remove the call, or set client-server.client-certificates=false");
+            }
+            if (forbidsPlaintext && Objects.equals(plaintext, true)) {
+                throw new IllegalArgumentException(
+                        "plaintext(true) contradicts client-server.plaintext=false; remove one");
+            }
+        }
+
         private void check(InetAddress bind) {
+            checkKeptTls();
+            boolean plaintext = Objects.equals(this.plaintext, true);
             if (tls != null && plaintext) {
                 throw new IllegalArgumentException(
                         "tls and plaintext exclude each other; remove one");
@@ -250,7 +317,7 @@ public final class ClientServer implements AutoCloseable {
                                 + listen
                                 + "; set advertise to this host's name and port");
             }
-            if (tls != null && !clientCertificates && authorizer == null) {
+            if (tls != null && !needsCertificate() && authorizers().isEmpty()) {
                 throw new IllegalArgumentException(
                         "without client certificates anyone could connect; set an authorizer that checks tokens");
             }
@@ -262,8 +329,8 @@ public final class ClientServer implements AutoCloseable {
                             tls == null
                                     ? null
                                     : ClientPortTls.forServer(NettyTransport.keySources(tls)),
-                            tls != null && clientCertificates,
-                            authorizer == null ? (client, group, operation) -> true : authorizer);
+                            needsCertificate(),
+                            authorizers());
             String conflict = security.conflictWithPeers(host, List.of());
             if (conflict != null) {
                 throw new IllegalArgumentException(conflict);
@@ -271,6 +338,11 @@ public final class ClientServer implements AutoCloseable {
             if (tls != null && ServerSecurity.peerAuthorities(host).isEmpty()) {
                 ServerRuntime.LOG.warn(
                         "{}: the peer port does not use NettyTransport's TLS. Make sure that clients cannot connect to it",
+                        host.identity().node());
+            }
+            if (tls == null && Objects.equals(clientCertificates, true)) {
+                ServerRuntime.LOG.warn(
+                        "{}: client certificates are not checked, because the client server has no TLS. Set client-server.tls.*",
                         host.identity().node());
             }
             return security;

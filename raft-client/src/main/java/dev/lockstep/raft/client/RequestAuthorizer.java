@@ -3,34 +3,93 @@ package dev.lockstep.raft.client;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.spi.AccessPolicy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Applies an {@link Authorizer} to the requests of one client. */
+/** Applies a server's authorizers, all of which must agree, to the requests of one client. */
 final class RequestAuthorizer {
     private static final Logger AUDIT = LoggerFactory.getLogger("dev.lockstep.raft.client.audit");
 
-    private final Authorizer authorizer;
+    private final List<Authorizer> authorizers;
     private final ClientIdentity client;
     private final BiConsumer<String, @Nullable Throwable> warnings;
 
     RequestAuthorizer(
-            Authorizer authorizer,
+            List<Authorizer> authorizers,
             ClientIdentity client,
             BiConsumer<String, @Nullable Throwable> warnings) {
-        this.authorizer = authorizer;
+        this.authorizers = authorizers;
         this.client = client;
         this.warnings = warnings;
     }
 
     /** Returns the request to run, whose command a policy may have changed, or throws NotDone. */
     Request.ToGroup authorize(Request.ToGroup request) {
+        Request.ToGroup admitted = request;
+        List<String> auditTexts = new ArrayList<>();
+        for (Authorizer authorizer : authorizers) {
+            // A policy would not recognize a command that another one has changed.
+            Request.ToGroup own = check(authorizer, request, auditTexts, "nothing was done");
+            if (Objects.equals(commandOf(admitted), commandOf(request))) {
+                admitted = own;
+            } else if (!Objects.equals(commandOf(own), commandOf(request))
+                    && !Objects.equals(commandOf(own), commandOf(admitted))) {
+                throw deny(
+                        "the access policies of client "
+                                + client
+                                + " change a command in different ways; nothing was done. Give them the same owner name");
+            }
+        }
+        for (String text : auditTexts) {
+            AUDIT.info(
+                    "Client {} requests {} in group {}",
+                    LogText.escape(client),
+                    LogText.escape(text),
+                    request.group());
+        }
+        return admitted;
+    }
+
+    /**
+     * Checks a request again before its response is sent, because rights can change while it waits.
+     *
+     * @param request as the client sent it
+     * @return the failure to send in place of the response, or null if the client may have it
+     */
+    @Nullable RaftException recheck(Request.ToGroup request) {
+        boolean applied = commandOf(request) != null;
+        try {
+            for (Authorizer authorizer : authorizers) {
+                check(
+                        authorizer,
+                        request,
+                        null,
+                        applied
+                                ? "the command was applied, but its result is withheld"
+                                : "the response is withheld");
+            }
+            return null;
+        } catch (NotDone denial) {
+            return applied ? new OutcomeUnknown(denial.getMessage()) : denial;
+        }
+    }
+
+    private Request.ToGroup check(
+            Authorizer authorizer,
+            Request.ToGroup request,
+            @Nullable List<String> auditTexts,
+            String consequence) {
         AccessPolicy policy = null;
         Request.ToGroup admitted = null;
         String missing = null;
@@ -40,11 +99,11 @@ final class RequestAuthorizer {
                 Request.ToGroup checked = admit(policy, request);
                 if (checked == null) {
                     missing = missing(policy, request);
-                } else {
-                    audit(policy, request);
+                } else if (auditTexts != null) {
+                    addAuditText(policy, request, auditTexts);
                 }
                 admitted = checked;
-            } else if (allows(request)) {
+            } else if (allows(authorizer, request)) {
                 admitted = request;
             }
         } catch (RuntimeException e) {
@@ -53,7 +112,7 @@ final class RequestAuthorizer {
         if (admitted != null) {
             return admitted;
         }
-        String denial =
+        throw deny(
                 "client "
                         + client
                         + " is not authorized for "
@@ -64,21 +123,23 @@ final class RequestAuthorizer {
                         + " on group "
                         + request.group()
                         + (missing == null ? "" : ": it lacks " + LogText.escape(missing))
-                        + "; nothing was done. Check its "
-                        + (policy == null ? "certificate or token" : "access policy");
-        warnings.accept(denial, null);
-        throw new NotDone(NotDone.Reason.REFUSED, denial);
+                        + "; "
+                        + consequence
+                        + ". Check its "
+                        + (policy == null ? "certificate or token" : "access policy"));
     }
 
-    private void audit(AccessPolicy policy, Request.ToGroup request) {
+    private NotDone deny(String denial) {
+        warnings.accept(denial, null);
+        return new NotDone(NotDone.Reason.REFUSED, denial);
+    }
+
+    private static void addAuditText(
+            AccessPolicy policy, Request.ToGroup request, List<String> texts) {
         Payload command = commandOf(request);
         String text = command == null ? null : policy.auditText(command);
-        if (text != null) {
-            AUDIT.info(
-                    "Client {} requests {} in group {}",
-                    LogText.escape(client),
-                    LogText.escape(text),
-                    request.group());
+        if (text != null && !texts.contains(text)) {
+            texts.add(text);
         }
     }
 
@@ -102,14 +163,14 @@ final class RequestAuthorizer {
         return request instanceof Request.Propose plain ? plain.command() : null;
     }
 
-    private boolean allows(Request.ToGroup request) {
+    private boolean allows(Authorizer authorizer, Request.ToGroup request) {
         return request instanceof Request.Describe
                 ? Stream.of(Authorizer.Operation.values())
-                        .anyMatch(each -> allows(request.group(), each))
-                : allows(request.group(), operationOf(request));
+                        .anyMatch(each -> allows(authorizer, request.group(), each))
+                : allows(authorizer, request.group(), operationOf(request));
     }
 
-    private boolean allows(String group, Authorizer.Operation operation) {
+    private boolean allows(Authorizer authorizer, String group, Authorizer.Operation operation) {
         try {
             return authorizer.allows(client, group, operation);
         } catch (RuntimeException e) {

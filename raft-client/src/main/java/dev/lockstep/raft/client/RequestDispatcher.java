@@ -66,7 +66,7 @@ final class RequestDispatcher {
         this.server = server;
         this.client = client;
         this.authorizer =
-                new RequestAuthorizer(server.security().authorizer(), client, server::warn);
+                new RequestAuthorizer(server.security().authorizers(), client, server::warn);
         this.quota = quota;
         this.memory = memory;
         this.responses = responses;
@@ -97,6 +97,9 @@ final class RequestDispatcher {
     /** Sends the members of the client's groups, which may have changed since its last probe. */
     void refer() {
         for (String group : described) {
+            if (authorizer.recheck(new Request.Describe(group, null)) != null) {
+                continue;
+            }
             try {
                 responses.accept(
                         0L, ServedGroup.find(server.host(), group).describe(server.host()));
@@ -115,8 +118,9 @@ final class RequestDispatcher {
             throw new IllegalArgumentException("request ID " + id + " is in use");
         }
         ServedGroup served;
+        Request.ToGroup sent = request;
         try {
-            request = authorize(request);
+            request = authorize(sent);
             if (request instanceof Request.Describe describe) {
                 histories.record(describe);
             }
@@ -138,7 +142,7 @@ final class RequestDispatcher {
         running++;
         runningUrgent += request.isUrgent() ? 1 : 0;
         try {
-            start(id, request, served);
+            start(id, request, sent, served);
         } catch (IllegalArgumentException e) {
             finish(
                     id,
@@ -195,12 +199,14 @@ final class RequestDispatcher {
                 || events.afterIndex() == EventPage.NOW;
     }
 
-    private void start(long id, Request.ToGroup request, ServedGroup served) {
+    /** Runs {@code request}, which is what the policies made of {@code sent}. */
+    private void start(long id, Request.ToGroup request, Request.ToGroup sent, ServedGroup served) {
         RaftGroup group = served.group();
         if (request instanceof Request.Propose proposal) {
             relay(
                     id,
                     request,
+                    sent,
                     served.sessions()
                             .propose(
                                     proposal.command(),
@@ -212,19 +218,21 @@ final class RequestDispatcher {
             relay(
                     id,
                     request,
+                    sent,
                     memory.results().read(() -> group.readStamped(read.query(), read.level())),
                     Response.Result::new);
         } else if (request instanceof Request.NextEvents events) {
             CompletableFuture<EventPage> page =
                     group.nextEvents(events.prefix(), events.afterIndex());
             parked.put(id, page);
-            relay(id, request, page, Response.Events::new);
+            relay(id, request, sent, page, Response.Events::new);
         } else {
-            startInSession(id, request, served);
+            startInSession(id, request, sent, served);
         }
     }
 
-    private void startInSession(long id, Request.ToGroup request, ServedGroup served) {
+    private void startInSession(
+            long id, Request.ToGroup request, Request.ToGroup sent, ServedGroup served) {
         SessionRelay sessions = served.sessions();
         Duration timeout = sessions.options().sessionTimeout();
         String group = request.group();
@@ -233,6 +241,7 @@ final class RequestDispatcher {
             relay(
                     id,
                     request,
+                    sent,
                     sessions.proposeOnce(
                             once.command(), once.stream(), once.position(), once.after()),
                     answer -> new Response.Result(new Stamped(0, answer)));
@@ -241,12 +250,14 @@ final class RequestDispatcher {
             relay(
                     id,
                     request,
+                    sent,
                     sessions.keepAlive(alive.session(), alive.lowestUnanswered()),
                     session -> new Response.Done());
         } else if (request instanceof Request.CloseSession close) {
             relay(
                     id,
                     request,
+                    sent,
                     sessions.close(close.session()),
                     session -> {
                         quota.closeSession(group, session);
@@ -263,6 +274,7 @@ final class RequestDispatcher {
             relay(
                     id,
                     request,
+                    sent,
                     opened,
                     session ->
                             new Response.Session(
@@ -275,6 +287,7 @@ final class RequestDispatcher {
     private <T> void relay(
             long id,
             Request.ToGroup request,
+            Request.ToGroup sent,
             CompletableFuture<T> result,
             Function<T, Response> mapper) {
         if (request instanceof Request.Proposal) {
@@ -295,16 +308,26 @@ final class RequestDispatcher {
                                     }
                                     executor.execute(
                                             () -> {
-                                                finish(
-                                                        id,
-                                                        request,
+                                                Response response =
                                                         cause == null
                                                                 ? mapper.apply(value)
-                                                                : failure(cause));
+                                                                : failure(cause);
+                                                finish(id, request, authorized(sent, response));
                                                 results.release(bytes);
                                             });
                                     return id;
                                 });
+    }
+
+    /** Returns the response, or a failure in its place if the client has lost the right to it. */
+    private Response authorized(Request.ToGroup sent, Response response) {
+        // The failure of a query can quote the state.
+        boolean revealsState =
+                response instanceof Response.Result
+                        || response instanceof Response.Events
+                        || sent instanceof Request.Read;
+        RaftException denial = revealsState ? authorizer.recheck(sent) : null;
+        return denial == null ? response : new Response.Failure(denial);
     }
 
     /** A page of events shares its data with the group's buffer until it is written. */

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
@@ -93,6 +94,29 @@ class GracefulCloseTest {
             closed.get();
         }
         assertThat(cluster.local("n1").read(Payload.EMPTY).get().asLong()).isZero();
+    }
+
+    @Test
+    void closingServerNamesNoMembersToAClientThatLostItsRights() throws Exception {
+        cluster.start("n1");
+        AtomicBoolean allowed = new AtomicBoolean(true);
+        var builder = ClientServer.builder().authorizer((client, group, op) -> allowed.get());
+        Address address = Address.parse(cluster.serve("n1", builder));
+        try (Socket socket = new Socket(address.host(), address.port())) {
+            send(socket, 0, new Request.Hello(FrameHandler.VERSION, ""));
+            send(socket, 1, new Request.Describe("g", null));
+            receiveUntil(socket, Response.View.class);
+            allowed.set(false);
+            var closed = CompletableFuture.runAsync(cluster.servers.get("n1")::close);
+
+            Response next = receiveUntil(socket, Response.class);
+            while (next instanceof Response.Done) {
+                next = receiveUntil(socket, Response.class);
+            }
+            assertThat(next).isInstanceOf(Response.Failure.class);
+            socket.shutdownOutput();
+            closed.get();
+        }
     }
 
     private static void send(Socket socket, long id, Request request) throws IOException {

@@ -13,7 +13,8 @@ public final class AdminConfig {
 
     /**
      * Returns a builder with the configured settings, for further changes in code. Its result,
-     * passed to {@link RaftHost.Builder#extension}, replaces the configured endpoint.
+     * passed to {@link RaftHost.Builder#extension}, replaces the configured endpoint. Code cannot
+     * replace a configured token or weaken configured TLS options.
      */
     @SuppressWarnings("exports") // a transitive requirement would make raft-admin mandatory
     public static AdminServer.Builder builder(HostConfig config) {
@@ -32,7 +33,14 @@ public final class AdminConfig {
         settings.get("admin.token-file", v -> builder.token(readToken(Values.path(v))), builder);
         builder.metricsPerGroup(settings.get("admin.metrics-per-group", Values::bool, true));
         Settings tls = ClientConfig.under(settings, "admin.tls.", "tls.");
-        return tls.byKey().isEmpty() ? builder : builder.tls(ClientConfig.tls(tls, "admin"));
+        if (!tls.byKey().isEmpty()) {
+            builder.tls(ClientConfig.tls(tls, "admin"));
+        }
+        return builder.keepGuards();
+    }
+
+    static void requireGuards(HostConfig config, HostExtension endpoint) {
+        ((AdminServer) endpoint).requireGuardsOf(builder(config).build());
     }
 
     static HostExtension extension(HostConfig config) {

@@ -23,8 +23,10 @@ final class ClientConfig {
         settings.require("client-server.listen");
         ClientServer.Builder builder = settings.apply(Keys.CLIENT_SERVER, ClientServer.builder());
         Settings tls = under(settings, "client-server.tls.", "tls.");
-        return Optional.of(
-                tls.byKey().isEmpty() ? builder : builder.tls(tls(tls, "client-server")));
+        if (!tls.byKey().isEmpty()) {
+            builder.tls(tls(tls, "client-server"));
+        }
+        return Optional.of(builder.keepAuthorizer().keepTls());
     }
 
     static RaftClient.Builder client(Settings settings) {

@@ -86,7 +86,8 @@ public final class HostConfig {
 
     /**
      * Returns a new builder that is ready to start, with a transport of its own and, if {@code
-     * admin.listen} is set, the admin endpoint.
+     * admin.listen} is set, the admin endpoint. Its {@code start} fails if code replaces either
+     * with one that lacks a configured guard.
      */
     public RaftHost.Builder hostBuilder() {
         RaftHost.Builder builder =
@@ -96,7 +97,8 @@ public final class HostConfig {
                         .peers(peers)
                         .options(options)
                         .storage(storage)
-                        .transport(newTransport());
+                        .transport(newTransport())
+                        .extension(new ConfiguredGuards(this));
         // Named groups are checked by start(). The lookup covers other spellings of their names.
         groups.forEach(builder::groupOptions);
         builder.groupOptions(group -> groups.get(KeyName.foldGroup(group)));
@@ -118,7 +120,7 @@ public final class HostConfig {
 
     /**
      * Returns a new builder of this host's client server, or empty if none is configured. Start it
-     * after the host.
+     * after the host. The configured token and TLS settings stay in force whatever code adds.
      */
     public Optional<ClientServer.Builder> clientServer() {
         return ClientConfig.server(settings);

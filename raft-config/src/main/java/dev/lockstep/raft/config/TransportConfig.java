@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param tls null for plaintext
  */
 record TransportConfig(NettyOptions options, @Nullable TlsOptions tls) {
-    private static final String PLAINTEXT = "transport.plaintext";
+    static final String PLAINTEXT = "transport.plaintext";
     private static final String KEY_STORE = "tls.key-store";
     private static final String TRUST_STORE = "tls.trust-store";
 
@@ -113,8 +113,7 @@ record TransportConfig(NettyOptions options, @Nullable TlsOptions tls) {
                         + " exclude each other; remove one");
     }
 
-    private static void requireLoopback(
-            List<PeerAddress> peers, @Nullable InetSocketAddress bindAddress) {
+    static void requireLoopback(List<PeerAddress> peers, @Nullable InetSocketAddress bindAddress) {
         String advice =
                 ", and without TLS others on the network could read and change the data. Set"
                         + " tls.certificate, tls.key and tls.trusted, or, on a trusted network, "

@@ -60,9 +60,15 @@ class ConfigurationReferenceTest {
 
         assertThat(explicit.options()).isEqualTo(RaftOptions.defaults());
         assertThat(explicit.transportOptions()).isEqualTo(NettyOptions.defaults());
-        assertThat(explicit.clientServer())
+        // A guard that is set explicitly differs only in that code cannot turn it off.
+        assertThat(explicit.clientServer().orElseThrow())
                 .usingRecursiveComparison()
-                .isEqualTo(implicit.clientServer());
+                .ignoringFields("keepsClientCertificates", "forbidsPlaintext")
+                .isEqualTo(
+                        implicit.clientServer()
+                                .orElseThrow()
+                                .plaintext(false)
+                                .clientCertificates(true));
         assertThat(explicit.tls()).isEqualTo(implicit.tls());
         assertThat(explicit.hostBuilder())
                 .usingRecursiveComparison()

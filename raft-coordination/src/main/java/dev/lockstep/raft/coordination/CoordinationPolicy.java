@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CoordinationPolicy implements AccessPolicy {
     private static final CoordinationPolicy READ_ONLY = builder("read-only").readAll().build();
+    private static final List<Right> FORCED_REVOCATION =
+            List.of(Right.REVOCATION, Right.INSPECTION);
 
     private final long owner;
     private final boolean readsAll;
@@ -51,7 +53,7 @@ public final class CoordinationPolicy implements AccessPolicy {
 
     @Override
     public @Nullable Payload admit(Payload command) {
-        if (RequiredRights.endsLeases(command) && has(Right.REVOCATION)) {
+        if (RequiredRights.endsLeases(command) && hasAll(FORCED_REVOCATION)) {
             return command; // with an owner, it would skip the leases of others
         }
         List<Right> needed = RequiredRights.ofCommand(command);
@@ -82,7 +84,10 @@ public final class CoordinationPolicy implements AccessPolicy {
 
     @Override
     public @Nullable String missingForCommand(Payload command) {
-        return firstMissing(RequiredRights.ofCommand(command));
+        return firstMissing(
+                RequiredRights.endsLeases(command) && has(Right.REVOCATION)
+                        ? FORCED_REVOCATION
+                        : RequiredRights.ofCommand(command));
     }
 
     @Override

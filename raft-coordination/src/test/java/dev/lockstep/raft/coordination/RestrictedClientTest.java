@@ -39,7 +39,9 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -71,6 +73,7 @@ class RestrictedClientTest {
 
     @TempDir Path directory;
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+    private final Map<String, AccessPolicy> policies = new ConcurrentHashMap<>(POLICIES);
     private Coordination member;
     private ClientServer server;
 
@@ -88,7 +91,7 @@ class RestrictedClientTest {
         member = Coordination.builder().leaseTtl(TTL).open(host);
         opened.push(member);
         Authorizer byToken =
-                Authorizer.byPolicy((client, group) -> POLICIES.get(client.token().orElseThrow()));
+                Authorizer.byPolicy((client, group) -> policies.get(client.token().orElseThrow()));
         server = ClientServer.builder().listen("127.0.0.1:0").authorizer(byToken).start(host);
         opened.push(server);
         member.map("m").put("secret", "1");
@@ -246,6 +249,25 @@ class RestrictedClientTest {
 
         assertDenied(() -> inspector.forceRevokeLease(foreign.id()).join());
         assertThat(inspector.lease(foreign.id()).join()).isPresent();
+    }
+
+    @Test
+    void narrowedClientLosesOnlyTheWatchesThatItMayNoLongerHave() {
+        policies.put("app", CoordinationPolicy.readOnly());
+        DistributedMap map = connect("app").map("m");
+        var secrets = new LinkedBlockingQueue<MapChange>();
+        var own = new CompletableFuture<MapChange>();
+        long revision = map.list("").revision();
+        var secret = map.watch("secret", revision, secrets::add);
+        var unused = map.watch("o/", revision, own::complete);
+        map.get("secret"); // follows the watches' requests on the connection
+
+        policies.put("app", CoordinationPolicy.builder("app").readKeys("m", "o/").build());
+        member.map("m").commit(Transaction.of(Write.put("secret", "2"), Write.put("o/1", "v")));
+
+        assertThat(own.join().puts()).extracting(KeyValue::key).containsExactly("o/1");
+        assertDenied(() -> secret.ended().join());
+        assertThat(secrets).isEmpty();
     }
 
     @Test

@@ -1,8 +1,10 @@
 package dev.lockstep.raft.node;
 
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.RaftMetrics;
+import dev.lockstep.raft.spi.Transport;
 import java.io.IOException;
 import java.util.List;
 
@@ -14,6 +16,14 @@ import java.util.List;
  * @see RaftHost.Builder#extension
  */
 public interface HostExtension {
+    /**
+     * Checks the host's other parts, before its storage is opened or a port is bound.
+     *
+     * @throws IllegalArgumentException if the host must not start with them
+     */
+    default void validate(
+            NodeId node, Peers peers, Transport transport, List<HostExtension> extensions) {}
+
     /** Returns listeners to call in addition to the application's. */
     default List<RaftListener> listeners() {
         return List.of();

@@ -809,6 +809,9 @@ public final class RaftHost implements AutoCloseable {
             Storage hostStorage = require("storage", storage);
             Transport hostTransport = require("transport", transport);
             checkPeers(self);
+            List<HostExtension> hostExtensions = List.copyOf(extensions.values());
+            hostExtensions.forEach(
+                    each -> each.validate(self, peers, hostTransport, hostExtensions));
             GroupOptions checked =
                     new GroupOptions(
                             options,
@@ -822,7 +825,7 @@ public final class RaftHost implements AutoCloseable {
                 Workers hostWorkers = workers == null ? new Threads(self) : workers;
                 return new RaftHost(
                         hostWorkers,
-                        List.copyOf(extensions.values()),
+                        hostExtensions,
                         HostRuntime.start(
                                 new HostRuntime.Parts(
                                         store,

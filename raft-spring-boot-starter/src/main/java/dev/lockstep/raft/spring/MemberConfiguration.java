@@ -1,5 +1,6 @@
 package dev.lockstep.raft.spring;
 
+import dev.lockstep.raft.client.Authorizer;
 import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.coordination.Coordination;
@@ -13,7 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationEventPublisher;
@@ -30,6 +34,8 @@ import org.springframework.util.FileSystemUtils;
 @Conditional(Mode.Member.class)
 @Lazy(false)
 final class MemberConfiguration implements DisposableBean {
+    private static final Logger LOG = LoggerFactory.getLogger(MemberConfiguration.class);
+
     private final HostConfig config;
     private final boolean join;
     private final boolean temporary;
@@ -112,13 +118,21 @@ final class MemberConfiguration implements DisposableBean {
     @Nullable ClientServer lockstepClientServer(
             RaftHost host,
             Optional<Coordination> unusedCoordination,
-            List<ClientServerCustomizer> customizers)
+            List<ClientServerCustomizer> customizers,
+            ListableBeanFactory beans)
             throws IOException {
         ClientServer.Builder builder = config.clientServer().orElse(null);
         if (builder == null) {
             return null;
         }
-        customizers.forEach(customizer -> customizer.customize(builder));
+        if (customizers.isEmpty() && beans.getBeanNamesForType(Authorizer.class).length > 0) {
+            LOG.warn(
+                    "An Authorizer bean does not protect the client server by itself. Set it in a ClientServerCustomizer");
+        }
+        for (ClientServerCustomizer customizer : customizers) {
+            customizer.customize(builder);
+            builder.keepAuthorizer(); // customizers do not know of each other
+        }
         return builder.start(host);
     }
 

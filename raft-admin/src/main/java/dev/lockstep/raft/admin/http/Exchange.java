@@ -1,6 +1,7 @@
 package dev.lockstep.raft.admin.http;
 
 import dev.lockstep.raft.model.LogText;
+import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -44,6 +45,7 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
     record Shared(
             Function<String, @Nullable Route> routes,
             AccessPolicy access,
+            @Nullable ClientPortTls tls,
             AuditLog audit,
             HttpServer.Timeouts timeouts,
             Function<Route.Kind, Semaphore> permits,
@@ -51,6 +53,7 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
 
     private final Shared shared;
     private final Channel channel;
+    private final ClientTrust trust;
     private final ByteArrayOutputStream body = new ByteArrayOutputStream();
     private @Nullable HttpRequest head;
     private @Nullable Future<?> deadline;
@@ -70,6 +73,7 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
     Exchange(Shared shared, Channel channel) {
         this.shared = shared;
         this.channel = channel;
+        this.trust = new ClientTrust(shared.tls());
     }
 
     boolean isEvictable() {
@@ -189,6 +193,7 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
             String what = http.method() + " " + path + " from " + channel.remoteAddress();
             if (who != null) {
                 audited = what + " by " + who + " " + request.body();
+                trust.watch(channel.pipeline().get(SslHandler.class));
                 returnsData = route.kind() == Route.Kind.DATA;
             } else if (refusal != null) {
                 shared.audit().refusedAnonymous(path, what + " " + request.body(), refusal.status);
@@ -261,6 +266,10 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
     /** Runs on any thread. Fails if the server has closed or a stream breaks. */
     private CompletableFuture<Void> deliver(Response response) {
         Response.Body stream = response.stream;
+        if (stream == null && returnsData && !trust.holds()) {
+            Response refusal = Response.refusal(401, "UNAUTHENTICATED", ClientTrust.LOST);
+            return CompletableFuture.runAsync(() -> finish(refusal), channel.eventLoop());
+        }
         if (stream == null) {
             audit(response);
             return CompletableFuture.runAsync(() -> send(response), channel.eventLoop());
@@ -281,7 +290,8 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
 
     private void stream(Response response, Response.Body stream) {
         try {
-            new ResponseStream(channel, shared.timeouts().response()).send(response.head(), stream);
+            new ResponseStream(channel, shared.timeouts().response(), trust)
+                    .send(response.head(), stream);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -98,6 +98,7 @@ public final class HttpServer implements AutoCloseable {
                 new Exchange.Shared(
                         routes,
                         access,
+                        tls,
                         new AuditLog(node),
                         timeouts,
                         kind ->

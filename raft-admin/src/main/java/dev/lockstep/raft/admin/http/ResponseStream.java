@@ -7,6 +7,7 @@ import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultLastHttpContent;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpResponse;
+import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -17,15 +18,17 @@ final class ResponseStream extends OutputStream {
 
     private final Channel channel;
     private final Duration idleLimit;
+    private final ClientTrust trust;
 
     /** Held back, so that a body that fails at its very end is still visibly short. */
     private final byte[] pending = new byte[CHUNK_BYTES];
 
     private int size;
 
-    ResponseStream(Channel channel, Duration idleLimit) {
+    ResponseStream(Channel channel, Duration idleLimit, ClientTrust trust) {
         this.channel = channel;
         this.idleLimit = idleLimit;
+        this.trust = trust;
     }
 
     void send(HttpResponse head, Response.Body body) throws IOException {
@@ -59,6 +62,10 @@ final class ResponseStream extends OutputStream {
     }
 
     private void transmit(HttpObject part) throws IOException {
+        if (!trust.holds()) {
+            ReferenceCountUtil.release(part);
+            throw new IOException(ClientTrust.LOST);
+        }
         ChannelFuture written = channel.writeAndFlush(part);
         if (!written.awaitUninterruptibly(idleLimit.toMillis())) {
             throw new IOException("the client stopped reading for " + idleLimit.toMillis() + " ms");

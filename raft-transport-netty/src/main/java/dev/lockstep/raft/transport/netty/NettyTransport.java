@@ -23,6 +23,7 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -148,6 +149,16 @@ public final class NettyTransport implements Transport {
                         identity, explaining(peers), options, receiver, tls, counters, lookup);
         runtime = started;
         started.listen(lookup);
+    }
+
+    /** Returns the limits and timeouts. */
+    public NettyOptions options() {
+        return options;
+    }
+
+    /** Returns the TLS options, or empty for plaintext. */
+    public Optional<TlsOptions> tlsOptions() {
+        return Optional.ofNullable(tlsOptions);
     }
 
     /**

@@ -169,6 +169,18 @@ public record TlsOptions(
         return withSettings(protocols, ciphers, reloadInterval, rule);
     }
 
+    /**
+     * Returns whether these options trust the same source of CAs as {@code other}, and enable no
+     * protocol or cipher suite that it excludes.
+     */
+    public boolean isAsStrictAs(TlsOptions other) {
+        return trusted.equals(other.trusted)
+                && Objects.equals(trustStore, other.trustStore)
+                && other.protocols.containsAll(protocols)
+                && (other.ciphers.isEmpty()
+                        || (!ciphers.isEmpty() && other.ciphers.containsAll(ciphers)));
+    }
+
     private TlsOptions withSources(@Nullable Store keys, Path trustFile, @Nullable Store trust) {
         return new TlsOptions(
                 certificate,

@@ -16,6 +16,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /** The TLS credentials of either end of a connection between a remote client and a host. */
@@ -110,6 +111,17 @@ public final class ClientPortTls {
     /** Returns the CAs that are now trusted. */
     public List<X509Certificate> trusted() {
         return List.copyOf(current.trusted);
+    }
+
+    /** Returns whether the current CAs vouch for a client's chain, which must not be empty. */
+    public boolean trustsClient(X509Certificate[] chain) {
+        try {
+            ((X509TrustManager) PemContext.trust(current.trusted)[0])
+                    .checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
+            return true;
+        } catch (GeneralSecurityException | IOException untrusted) {
+            return false;
+        }
     }
 
     /** Creates a JDK context that trusts the current CAs and presents no certificate. */
