@@ -12,6 +12,7 @@ import dev.lockstep.raft.storage.io.FileSystemDisk;
 import dev.lockstep.raft.storage.io.IoExecutors;
 import dev.lockstep.raft.storage.io.MemoryShortage;
 import dev.lockstep.raft.storage.io.StagingBuffers;
+import dev.lockstep.raft.storage.io.UnfinishedOperations;
 import dev.lockstep.raft.storage.snapshot.RateLimiter;
 import dev.lockstep.raft.storage.volume.SnapshotPlacement;
 import dev.lockstep.raft.storage.volume.VolumeChecks;
@@ -57,7 +58,16 @@ public final class FileStorage implements Storage {
     private final long snapshotBytesPerSecond;
 
     private interface DiskOpener {
-        Disk open() throws IOException;
+        Disk open(Purpose purpose) throws IOException;
+    }
+
+    /** The reason for an open. */
+    enum Purpose {
+        HOST,
+        /** The end of the log was removed on purpose, so a missing last segment is no data loss. */
+        CUT,
+        /** The storage tool fills a directory under its temporary name. */
+        STAGING
     }
 
     private interface VolumeOpener {
@@ -91,7 +101,10 @@ public final class FileStorage implements Storage {
      */
     public static FileStorage in(Path directory) {
         return new FileStorage(
-                () -> {
+                purpose -> {
+                    if (purpose != Purpose.STAGING) {
+                        UnfinishedOperations.check(directory);
+                    }
                     StagingBuffers.reserve();
                     return FileSystemDisk.in(directory);
                 },
@@ -117,7 +130,7 @@ public final class FileStorage implements Storage {
 
     static FileStorage on(Disk disk, RandomGenerator random, Executor preparing) {
         return new FileStorage(
-                () -> disk,
+                purpose -> disk,
                 null,
                 random,
                 IoExecutors.none(preparing),
@@ -268,19 +281,15 @@ public final class FileStorage implements Storage {
      */
     @Override
     public LogStore open(ClusterId cluster, NodeId node) throws IOException {
-        return open(cluster, node, false);
+        return open(cluster, node, Purpose.HOST);
     }
 
-    /**
-     * @param cut whether the end of the log was removed on purpose, so that a missing last segment
-     *     is not data loss
-     */
-    LogStore open(ClusterId cluster, NodeId node, boolean cut) throws IOException {
+    LogStore open(ClusterId cluster, NodeId node, Purpose purpose) throws IOException {
         if (!executors.equals(IoExecutors.THREADS)) {
-            return openInThisThread(cluster, node, cut);
+            return openInThisThread(cluster, node, purpose);
         }
         try {
-            return OpeningThread.open(() -> openInThisThread(cluster, node, cut));
+            return OpeningThread.open(() -> openInThisThread(cluster, node, purpose));
         } catch (OutOfMemoryError e) {
             throw new IOException("the host cannot start: " + MemoryShortage.describe(e), e);
         }
@@ -292,13 +301,14 @@ public final class FileStorage implements Storage {
                 && first.sharesSpaceWith(second);
     }
 
-    private LogStore openInThisThread(ClusterId cluster, NodeId node, boolean cut)
+    private LogStore openInThisThread(ClusterId cluster, NodeId node, Purpose purpose)
             throws IOException {
         LogSizeLimit bound =
                 logBytes == AUTO_LOG_BYTES
                         ? new LogSizeLimit(LogSizeLimit.DEFAULT_BYTES, segmentBytes, true)
                         : new LogSizeLimit(logBytes, segmentBytes);
-        Disk disk = opener.open();
+        boolean cut = purpose == Purpose.CUT;
+        Disk disk = opener.open(purpose);
         Disk volume = snapshots == null ? null : snapshots.open(disk);
         SnapshotPlacement placement =
                 new SnapshotPlacement(

@@ -10,12 +10,14 @@ import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.storage.io.DirectoryLock;
 import dev.lockstep.raft.storage.io.FileNames;
 import dev.lockstep.raft.storage.io.FileSystemDisk;
+import dev.lockstep.raft.storage.io.UnfinishedOperations;
 import dev.lockstep.raft.storage.meta.FaultFiles;
 import dev.lockstep.raft.storage.meta.IdentityFile;
 import dev.lockstep.raft.storage.meta.PeersFile;
 import dev.lockstep.raft.storage.snapshot.SnapshotName;
 import dev.lockstep.raft.storage.volume.SnapshotMover;
 import dev.lockstep.raft.storage.volume.VolumeChecks;
+import dev.lockstep.raft.storage.volume.VolumeOwnership;
 import dev.lockstep.raft.storage.wal.SharedLog;
 import java.io.Closeable;
 import java.io.IOException;
@@ -154,24 +156,87 @@ public final class StorageInspection {
 
     /**
      * Moves the snapshots of a data directory, whose exclusive lock the caller holds. No snapshot
-     * is lost in a crash, and repeating the call completes the move.
+     * is lost in a crash, and repeating the call completes the move. A copy of a data directory
+     * gets its own snapshots, and the original's volume stays unchanged.
      *
      * @param to the new snapshot directory, or null for the data directory
      * @param lost whether to give up the present snapshot volume
      */
     public static void moveSnapshots(Path directory, @Nullable Path to, boolean lost)
             throws IOException {
-        SnapshotMover mover =
-                new SnapshotMover(
-                        writableDisk(directory),
-                        location -> FileSystemDisk.at(Path.of(location)),
-                        new SecureRandom());
         if (to == null) {
-            mover.moveBack(lost);
+            mover(directory).moveBack(lost);
         } else {
             VolumeChecks.checkPaths(directory, to);
-            mover.moveTo(FileSystemDisk.in(to), lost);
+            mover(directory).moveTo(FileSystemDisk.in(to), lost);
         }
+    }
+
+    /**
+     * Makes a copy of a data directory the owner of the original's snapshot volume. The caller
+     * holds the copy's exclusive lock.
+     *
+     * @throws dev.lockstep.raft.model.StorageException if the volume does not match the copy, or
+     *     the original is still in its place
+     */
+    public static void claimSnapshotVolume(Path directory, Path volume) throws IOException {
+        mover(directory).claim(FileSystemDisk.at(volume));
+    }
+
+    /**
+     * Passes a data directory's snapshot volume on to the copy that replaces it. Does nothing if
+     * the directory has no volume, or is itself a copy.
+     */
+    public static void passOnSnapshotVolume(Path from, Path to) throws IOException {
+        Disk copy = FileSystemDisk.at(to);
+        HostIdentity host = identity(copy);
+        Path location = snapshotDirectory(copy);
+        if (host == null || location == null) {
+            return;
+        }
+        Disk volume = FileSystemDisk.at(location);
+        checkSnapshotVolume(copy, host, volume);
+        if (VolumeOwnership.owns(FileSystemDisk.at(from), host, volume)) {
+            Closeable copyLock = copy.lock();
+            try (copyLock) {
+                Closeable volumeLock = volume.lock();
+                try (volumeLock) {
+                    VolumeOwnership.record(copy, host, volume);
+                }
+            }
+        }
+    }
+
+    /** Returns whether a move of the directory's snapshots was interrupted. */
+    public static boolean hasUnfinishedMove(Disk disk) throws IOException {
+        IdentityFile.Stored stored = IdentityFile.load(disk);
+        return stored != null && VolumeChecks.leftoverOfMove(disk, stored.split()) != null;
+    }
+
+    /**
+     * Returns where a tool writes a new data directory. No host starts from the data directory
+     * while that path exists.
+     *
+     * @param directory an absolute path without links
+     */
+    public static Path staging(Path directory) {
+        return UnfinishedOperations.staging(directory);
+    }
+
+    /**
+     * Returns the {@link #staging} directories that tools have left for a data directory.
+     *
+     * @param directory an absolute path without links
+     */
+    public static List<Path> stagingLeftovers(Path directory) {
+        return UnfinishedOperations.leftovers(directory);
+    }
+
+    private static SnapshotMover mover(Path directory) throws IOException {
+        return new SnapshotMover(
+                writableDisk(directory),
+                location -> FileSystemDisk.at(Path.of(location)),
+                new SecureRandom());
     }
 
     private static FaultFiles faults(Disk disk) throws IOException {
@@ -209,7 +274,7 @@ public final class StorageInspection {
      */
     public static LogStore openBeginning(FileStorage place, ClusterId cluster, NodeId node)
             throws IOException {
-        return place.open(cluster, node, true);
+        return place.open(cluster, node, FileStorage.Purpose.CUT);
     }
 
     /**
@@ -260,7 +325,7 @@ public final class StorageInspection {
             Map<GroupId, UUID> incarnations,
             SortedSet<Long> former)
             throws IOException {
-        SharedLog log = (SharedLog) place.open(cluster, node);
+        SharedLog log = (SharedLog) place.open(cluster, node, FileStorage.Purpose.STAGING);
         try {
             log.adopt(incarnations, former);
             return log;

@@ -219,6 +219,58 @@ class SnapshotVolumeTest {
                 });
     }
 
+    @Test
+    void interruptedMoveBetweenVolumesLeavesSnapshotsOnOnlyOne() throws IOException {
+        for (int victim = 0; victim < 3; victim++) {
+            boolean finished = false;
+            for (int step = 1; !finished; step++) {
+                List<CrashDisk> disks = List.of(new CrashDisk(), new CrashDisk(), new CrashDisk());
+                run(disks.get(0), new Named(disks.get(1), "1"));
+                long at = disks.get(victim).operations() + step;
+                disks.get(victim).crashAt(at);
+                try {
+                    moveAmong(disks, 2);
+                    finished = true;
+                } catch (IOException e) {
+                    assertThat(disks.get(victim).operations()).isGreaterThanOrEqualTo(at);
+                }
+                // The move is given up, or repeated.
+                for (int end = 1; end <= 2; end++) {
+                    List<CrashDisk> left =
+                            disks.stream().map(d -> d.afterCrash(Survival.random(random))).toList();
+                    if (!StorageInspection.snapshots(left.get(1)).isEmpty()
+                            && !StorageInspection.snapshots(left.get(2)).isEmpty()) {
+                        assertRefused(left.get(0), left.get(end), "lockstep storage discard");
+                    }
+                    int kept =
+                            end == 2
+                                    ? 2
+                                    : Integer.parseInt(
+                                            String.valueOf(
+                                                    StorageInspection.snapshotDirectory(
+                                                            left.get(0))));
+                    moveAmong(left, kept);
+                    assertHasState(left.get(0), left.get(kept));
+                    assertThat(StorageInspection.snapshots(left.get(3 - kept))).isEmpty();
+                }
+            }
+        }
+    }
+
+    private record Named(Disk disk, String name) implements DelegatingDisk {
+        @Override
+        public String toString() {
+            return name;
+        }
+    }
+
+    /** The first disk is the log, and the others are volumes named by their index. */
+    private void moveAmong(List<CrashDisk> disks, int target) throws IOException {
+        SnapshotMover.Volumes volumes = name -> new Named(disks.get(Integer.parseInt(name)), name);
+        new SnapshotMover(disks.get(0), volumes, random)
+                .moveTo(volumes.at(String.valueOf(target)), false);
+    }
+
     private void assertOpensWholeOrRefuses(@Nullable Disk snapshots) throws IOException {
         try {
             assertHasState(log.copy(), snapshots);

@@ -18,8 +18,9 @@ final class MoveSnapshotsCommand {
     /**
      * @param to the new snapshot directory, or null for the data directory
      * @param lost whether to give up the present snapshot volume
+     * @param claim whether this directory replaces the one that the volume belongs to
      */
-    void run(@Nullable Path to, boolean lost, boolean yes) throws IOException {
+    void run(@Nullable Path to, boolean lost, boolean claim, boolean yes) throws IOException {
         Path path = directory.path();
         Path target = (to == null ? path : to).toAbsolutePath();
         terminal.print(
@@ -37,8 +38,18 @@ final class MoveSnapshotsCommand {
                             + " each replica fetches its state from another member. A group"
                             + " without such a member must be restored from a backup.");
         }
+        if (claim) {
+            terminal.print(
+                    "%s takes over the volume. IF THE DIRECTORY THAT IT WAS COPIED FROM STILL"
+                            + " EXISTS, NO HOST CAN START FROM THAT ONE AGAIN.",
+                    path);
+        }
         terminal.confirm(yes);
-        StorageInspection.moveSnapshots(path, to, lost);
+        if (claim) {
+            StorageInspection.claimSnapshotVolume(path, target);
+        } else {
+            StorageInspection.moveSnapshots(path, to, lost);
+        }
         AuditRecord.now(
                         (lost ? "gave up the snapshot volume for " : "moved snapshots to ")
                                 + target)
@@ -50,14 +61,12 @@ final class MoveSnapshotsCommand {
                         : "with storage.snapshot-directory=" + target);
     }
 
-    /** A copy of a data directory still names the original's volume, which a move would empty. */
     private void printSource(Path target) throws IOException {
         Path source = directory.snapshotVolume();
         if (source != null && !source.equals(target)) {
             terminal.print(
-                    "The snapshots were last in %s, and a move deletes them there. If %s is a copy,"
-                            + " that volume belongs to the original: first run this command with"
-                            + " --to and the path of the copied volume.",
+                    "The snapshots were last in %s. A move deletes them there, unless %s is a copy"
+                            + " and that volume belongs to the original.",
                     source, directory.path());
         }
     }

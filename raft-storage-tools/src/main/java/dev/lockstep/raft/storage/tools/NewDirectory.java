@@ -5,18 +5,19 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.PrivateFiles;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.storage.StorageInspection;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -28,11 +29,11 @@ import org.jspecify.annotations.Nullable;
  * start from at most one of the two.
  *
  * <p>An existing empty directory may be a mount point, which a rename cannot replace. It is filled
- * through a subdirectory whose files are then moved up, the identity last.
+ * through a subdirectory whose files are then moved up, the identity last. Hosts refuse the
+ * directory while the temporary one exists; see {@link InterruptedCommand}.
  */
 final class NewDirectory implements Closeable {
-    private static final String UNFINISHED = ".unfinished";
-    private static final String IDENTITY = "identity";
+    static final String IDENTITY = "identity";
     static final String RETIRED = "identity.retired";
     static final int SEGMENT_BYTES = 16 << 20;
 
@@ -50,16 +51,13 @@ final class NewDirectory implements Closeable {
     static void check(Path path) throws IOException {
         Path target = resolve(path);
         Path unfinished = unfinished(target);
-        if (Files.exists(unfinished, LinkOption.NOFOLLOW_LINKS)) {
+        if (Files.exists(unfinished) && !isEmpty(unfinished, unfinished)) {
             throw new RefusedException(
                     unfinished
-                            + " was left by an interrupted command. If the source directory contains '"
-                            + RETIRED
-                            + "', rename that file back to '"
-                            + IDENTITY
-                            + "'. Then delete the leftover directory and retry. Nothing was changed.");
+                            + " is in the way: another command may be writing it. Nothing was"
+                            + " changed. Wait for that command, or move the path away.");
         }
-        if (Files.exists(target) && !(Files.isDirectory(target) && Directories.isEmpty(target))) {
+        if (Files.exists(target) && !isEmpty(target, unfinished)) {
             throw new RefusedException(
                     path
                             + " exists and is not an empty directory. Nothing was changed. "
@@ -75,6 +73,24 @@ final class NewDirectory implements Closeable {
                             + " is missing or is not a directory. Nothing was changed. "
                             + "Create or mount it first.");
         }
+    }
+
+    /** Ignores what an interrupted command leaves after it was undone. */
+    private static boolean isEmpty(Path directory, Path unfinished) throws IOException {
+        return Files.isDirectory(directory)
+                && Directories.list(directory).stream()
+                        .allMatch(
+                                entry ->
+                                        entry.equals(unfinished)
+                                                || StorageInspection.isLock(entry)
+                                                || Directories.isLostAndFound(entry));
+    }
+
+    /** Creates the temporary directory durably, unless it exists. */
+    static Path createStaging(Path path) throws IOException {
+        Path staging = PrivateFiles.createDirectory(unfinished(path));
+        Directories.sync(Objects.requireNonNull(staging.getParent()));
+        return staging;
     }
 
     /**
@@ -190,13 +206,10 @@ final class NewDirectory implements Closeable {
     }
 
     static Path unfinished(Path path) throws IOException {
-        Path target = resolve(path);
-        return Files.isDirectory(target)
-                ? target.resolve("lockstep" + UNFINISHED)
-                : target.resolveSibling(target.getFileName() + UNFINISHED);
+        return StorageInspection.staging(resolve(path));
     }
 
-    private static Path resolve(Path path) throws RefusedException {
+    static Path resolve(Path path) throws RefusedException {
         try {
             return Directories.resolve(path);
         } catch (IOException e) {
@@ -204,7 +217,7 @@ final class NewDirectory implements Closeable {
         }
     }
 
-    private static void syncParentOf(Path path) throws IOException {
+    static void syncParentOf(Path path) throws IOException {
         Path parent = path.getParent();
         if (parent != null) {
             Directories.sync(parent);

@@ -89,18 +89,28 @@ final class RescueCommand {
             }
         }
         if (Files.exists(from.path().resolve("snapshot-volume"))) {
-            terminal.print("The snapshot volume is not copied; it will belong to the copy.");
+            terminal.print(
+                    "The snapshot volume is not copied; if it belongs to %s, the copy takes it over.",
+                    from.path());
         }
         terminal.confirm(yes);
-        Path unfinished = PrivateFiles.createDirectory(NewDirectory.unfinished(into));
-        for (Path file : files(from.path())) {
-            copy(file, unfinished.resolve(file.getFileName()));
+        Path unfinished = NewDirectory.createStaging(into);
+        Closeable lock = DataDirectory.exclusive(unfinished);
+        try (lock) {
+            for (Path file : files(from.path())) {
+                copy(file, unfinished.resolve(file.getFileName()));
+            }
         }
         AuditRecord audit =
                 AuditRecord.now("copied " + from.path() + " to " + into + ", except for " + lost());
         NewDirectory.sync(unfinished, audit);
         retire(from.path(), audit);
         NewDirectory.publish(unfinished, into);
+        try {
+            StorageInspection.passOnSnapshotVolume(from.path(), into);
+        } catch (IOException e) {
+            terminal.print("The copy has not taken over the snapshot volume: %s", e.getMessage());
+        }
         terminal.print(
                 "Created %s, except for %s. Run 'verify' to see the effect on each "
                         + "group, then start the host from the copy.",

@@ -32,7 +32,8 @@ import picocli.CommandLine.TypeConversionException;
                     + "directory that is in use is refused.",
             "cut, rescue, restore and recover explain the consequences, ask for "
                     + "confirmation and write a new directory.",
-            "allow-founding, clear-fault and move-snapshots also ask, and work in place."
+            "allow-founding, clear-fault and move-snapshots also ask, and work in place.",
+            "Repeat an interrupted command to finish it, or give it up with discard."
         },
         synopsisSubcommandLabel = "COMMAND",
         subcommands = HelpCommand.class,
@@ -237,6 +238,9 @@ final class StorageCommand {
                     "specify either --at-damage, or both --group and --after");
         }
         try (DataDirectory opened = DataDirectory.exclusive(directory)) {
+            if (!needsRun(target, directory, confirmation)) {
+                return DONE;
+            }
             CutCommand cut = new CutCommand(opened, terminal(), target.directory());
             if (group != null && after != null) {
                 cut.afterIndex(group, after, confirmation.yes);
@@ -306,6 +310,9 @@ final class StorageCommand {
             throw new ParameterException(
                     spec().subcommands().get("restore"), "invalid --voters: " + e.getMessage());
         }
+        if (!needsRun(target, null, confirmation)) {
+            return DONE;
+        }
         new RestoreCommand(
                         terminal(),
                         new RestoreSources(terminal(), backups, allowIncomplete),
@@ -340,6 +347,9 @@ final class StorageCommand {
             throws IOException {
         checkFloor("recover", termFloor);
         try (DataDirectory opened = DataDirectory.exclusive(directory)) {
+            if (!needsRun(target, directory, confirmation)) {
+                return DONE;
+            }
             new RecoverCommand(opened, terminal(), target.directory())
                     .run(
                             cluster.id(),
@@ -361,6 +371,9 @@ final class StorageCommand {
             @Mixin Confirmation confirmation)
             throws IOException {
         try (DataDirectory opened = DataDirectory.forRescue(directory, terminal())) {
+            if (!needsRun(target, directory, confirmation)) {
+                return DONE;
+            }
             new RescueCommand(terminal(), target.directory()).run(opened, confirmation.yes);
             return DONE;
         }
@@ -422,16 +435,53 @@ final class StorageCommand {
                             description =
                                     "Give up the present volume. Replicas fetch their state again.")
                     boolean lost,
+            @Option(
+                            names = "--claim",
+                            description =
+                                    "Take over the volume at --to from a directory that was copied here and no longer exists.")
+                    boolean claim,
             @Mixin Confirmation confirmation)
             throws IOException {
         if (back == (to != null)) {
             throw new ParameterException(
                     spec().subcommands().get("move-snapshots"), "specify either --to or --back");
         }
+        if (claim && (back || lost)) {
+            throw new ParameterException(
+                    spec().subcommands().get("move-snapshots"),
+                    "--claim needs --to, and excludes --lost");
+        }
         try (DataDirectory opened = DataDirectory.exclusive(directory)) {
-            new MoveSnapshotsCommand(opened, terminal()).run(to, lost, confirmation.yes);
+            new MoveSnapshotsCommand(opened, terminal()).run(to, lost, claim, confirmation.yes);
             return DONE;
         }
+    }
+
+    @Command(
+            description = {
+                "Gives up an interrupted restore, recover, cut, rescue or move-snapshots.",
+                "Deletes what it left. To finish the command instead, repeat it."
+            })
+    int discard(
+            @Parameters(paramLabel = "DIRECTORY", description = "The directory that hosts refuse.")
+                    Path directory,
+            @Option(
+                            names = "--source",
+                            paramLabel = "DIRECTORY",
+                            description =
+                                    "The directory that recover, cut or rescue read, to undo its retirement.")
+                    @Nullable Path source,
+            @Mixin Confirmation confirmation)
+            throws IOException {
+        new DiscardCommand(directory, terminal()).run(source, confirmation.yes);
+        return DONE;
+    }
+
+    /** Undoes an interrupted attempt. Returns false if that attempt had completed the target. */
+    private boolean needsRun(Target target, @Nullable Path source, Confirmation confirmation)
+            throws IOException {
+        return new InterruptedCommand(terminal(), target.directory(), source)
+                .prepareRetry(confirmation.yes);
     }
 
     private void checkFloor(String command, @Nullable Long floor) {

@@ -136,10 +136,13 @@ class RescueTest {
                         () ->
                                 rescue(
                                         file -> {
-                                            start(copy);
+                                            assertThatThrownBy(() -> start(copy))
+                                                    .hasMessageContaining("unfinished");
+                                            // A host of release 0.3 is not refused.
+                                            Files.writeString(copy.resolve("identity"), "other");
                                             return whole(file);
                                         }))
                 .hasMessageContaining("while this command ran");
-        start(copy);
+        assertThat(copy.resolve("identity")).hasContent("other");
     }
 }

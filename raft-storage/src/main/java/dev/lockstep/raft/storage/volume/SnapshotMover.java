@@ -6,8 +6,10 @@ import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.io.DiskStreams;
 import dev.lockstep.raft.storage.io.FileNames;
 import dev.lockstep.raft.storage.meta.IdentityFile;
+import dev.lockstep.raft.storage.meta.UnfinishedMove;
 import dev.lockstep.raft.storage.meta.VolumeIdentity;
 import dev.lockstep.raft.storage.meta.VolumeLink;
+import dev.lockstep.raft.storage.meta.VolumeOwner;
 import dev.lockstep.raft.storage.meta.VolumeStamp;
 import dev.lockstep.raft.storage.snapshot.SnapshotName;
 import java.io.Closeable;
@@ -16,13 +18,17 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Moves the snapshots of a stopped host. A move copies and compares every file, switches with one
  * atomic write in the data directory, and only then deletes the originals. Repeating an interrupted
- * move completes it. The caller holds the data directory's lock.
+ * move completes it: the data directory records the volumes involved until they are emptied. A
+ * volume that belongs to another copy of the data directory is only read. The caller holds the data
+ * directory's lock.
  */
 public final class SnapshotMover {
     private static final int CHUNK_BYTES = 1 << 20;
@@ -58,10 +64,7 @@ public final class SnapshotMover {
     public void moveTo(Disk target, boolean lost) throws IOException {
         VolumeIdentity found = VolumeChecks.identity(target);
         if (split && found != null && isLinked(found)) {
-            Closeable lock = target.lock();
-            try (lock) {
-                finishAt(target, VolumeChecks.checkPair(log, host, target).stamp());
-            }
+            relink(target, false);
             return;
         }
         Disk source = source(lost);
@@ -73,7 +76,9 @@ public final class SnapshotMover {
             try (targetLock) {
                 checkTarget(target);
                 log.syncDirectory(); // an interrupted move's switch must not be undone later
+                begin(source, target);
                 VolumeIdentity.of(host, stamp).write(target);
+                VolumeOwnership.record(log, host, target);
                 copyAll(source, target);
                 // The count never falls, so the old volume cannot make the log look outdated.
                 VolumeLink old = readableLink();
@@ -83,13 +88,32 @@ public final class SnapshotMover {
                 IdentityFile.write(log, host, true);
                 finishAt(target, stamp);
             }
-            if (!source.equals(log)) {
-                release(source);
-            }
         }
+        end(true, lost);
+    }
+
+    /** Takes over the volume of a data directory that this copy of it has replaced. */
+    public void claim(Disk volume) throws IOException {
+        if (!split) {
+            throw VolumeChecks.refusal(
+                    log + " has no snapshot volume", "Repeat the command without --claim.");
+        }
+        relink(volume, true);
     }
 
     /** Completes a move whose switch was written, or records where the volume is mounted now. */
+    private void relink(Disk volume, boolean claim) throws IOException {
+        VolumeIdentity unused = VolumeChecks.checkPair(log, host, volume);
+        VolumeOwnership.check(log, host, volume, claim);
+        Closeable lock = volume.lock();
+        try (lock) {
+            VolumeStamp stamp = VolumeChecks.checkPair(log, host, volume).stamp();
+            VolumeOwnership.record(log, host, volume);
+            finishAt(volume, stamp);
+        }
+        end(true, false);
+    }
+
     private void finishAt(Disk target, VolumeStamp stamp) throws IOException {
         log.syncDirectory();
         VolumeIdentity.of(host, stamp).write(target);
@@ -106,26 +130,51 @@ public final class SnapshotMover {
         Disk source = source(lost);
         Closeable lock = lock(source);
         try (lock) {
+            begin(source, log);
             if (!source.equals(log)) {
                 copyAll(source, log);
             }
             IdentityFile.write(log, host);
         }
-        VolumeLink link = readableLink();
-        if (link != null && !lost) {
-            Disk old = volumes.at(link.location());
-            VolumeIdentity found = VolumeChecks.identity(old);
-            if (found != null && isLinked(found)) {
-                Closeable oldLock = old.lock();
-                try (oldLock) {
-                    release(old);
-                }
+        end(false, lost);
+    }
+
+    /** Keeps hosts out, and records the volumes that the switch or a later attempt will forget. */
+    private void begin(Disk source, Disk target) throws IOException {
+        Set<String> involved = new TreeSet<>(UnfinishedMove.read(log).volumes());
+        if (!source.equals(log) && VolumeOwnership.owns(log, host, source)) {
+            VolumeOwnership.record(log, host, source);
+            involved.add(source.toString());
+        }
+        if (!target.equals(log)) {
+            involved.add(target.toString());
+        }
+        if (!involved.isEmpty()) {
+            new UnfinishedMove(List.copyOf(involved)).write(log);
+        }
+    }
+
+    /** Empties the volumes that are no longer in use, and lets hosts start again. */
+    private void end(boolean nowSplit, boolean lost) throws IOException {
+        for (String location : UnfinishedMove.read(log).volumes()) {
+            Disk volume = volumes.at(location);
+            VolumeIdentity found = VolumeChecks.identity(volume);
+            if (found != null && !(nowSplit && isLinked(found))) {
+                release(volume, found);
             }
         }
-        if (log.list().contains(VolumeLink.NAME)) {
-            log.delete(VolumeLink.NAME);
-            log.syncDirectory();
+        if (!nowSplit) {
+            VolumeLink link = readableLink();
+            if (link != null && !lost) { // 0.3 recorded the volume nowhere else
+                Disk volume = volumes.at(link.location());
+                VolumeIdentity found = VolumeChecks.identity(volume);
+                if (found != null && isLinked(found)) {
+                    release(volume, found);
+                }
+            }
+            deleteIfPresent(log, VolumeLink.NAME);
         }
+        deleteIfPresent(log, UnfinishedMove.NAME);
     }
 
     /** After a loss, the only snapshots are those that were put beside the log. */
@@ -176,6 +225,8 @@ public final class SnapshotMover {
             throw VolumeChecks.refusal(
                     target + " is or was the snapshot volume of " + found.owner(),
                     "Use an empty directory.");
+        } else {
+            VolumeOwnership.check(log, host, target, false);
         }
     }
 
@@ -241,11 +292,24 @@ public final class SnapshotMover {
         }
     }
 
-    /** Empties a volume that is no longer linked. Its identity goes last. */
-    private static void release(Disk volume) throws IOException {
-        deleteSnapshots(volume);
-        volume.delete(FileNames.IDENTITY);
-        volume.syncDirectory();
+    /** Empties a volume if it belongs to this directory. Its identity goes last. */
+    private void release(Disk volume, VolumeIdentity found) throws IOException {
+        if (!found.host().equals(host.incarnation()) || !VolumeOwnership.owns(log, host, volume)) {
+            return;
+        }
+        Closeable lock = volume.lock();
+        try (lock) {
+            deleteSnapshots(volume);
+            deleteIfPresent(volume, VolumeOwner.NAME);
+            deleteIfPresent(volume, FileNames.IDENTITY);
+        }
+    }
+
+    private static void deleteIfPresent(Disk disk, String name) throws IOException {
+        if (disk.list().contains(name)) {
+            disk.delete(name);
+            disk.syncDirectory();
+        }
     }
 
     private static void deleteSnapshots(Disk disk) throws IOException {

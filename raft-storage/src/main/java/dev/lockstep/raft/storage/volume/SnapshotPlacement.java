@@ -82,6 +82,9 @@ public final class SnapshotPlacement implements Closeable {
      * @param split whether that identity says that there is a snapshot volume
      */
     public void check(@Nullable HostIdentity host, boolean split) throws IOException {
+        if (host != null) {
+            VolumeChecks.checkMoveIsComplete(log, split);
+        }
         if (volume == null) {
             if (split) {
                 throw VolumeChecks.notConfigured(log);
@@ -102,7 +105,7 @@ public final class SnapshotPlacement implements Closeable {
             VolumeChecks.checkUnused(log, volume);
         } else {
             VolumeIdentity unused = VolumeChecks.checkPair(log, host, volume);
-            VolumeChecks.checkMoveIsComplete(log);
+            VolumeOwnership.check(log, host, volume, false);
         }
     }
 
@@ -128,6 +131,7 @@ public final class SnapshotPlacement implements Closeable {
         try (Disk.File file = volume.open(FileNames.IDENTITY)) {
             file.sync();
         }
+        VolumeOwnership.record(log, host, volume);
         VolumeStamp stamp = VolumeIdentity.read(volume).stamp();
         if (!VolumeChecks.link(log).location().equals(volume.toString())) {
             try {

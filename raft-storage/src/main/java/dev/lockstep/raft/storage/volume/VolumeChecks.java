@@ -6,6 +6,8 @@ import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.io.FileNames;
+import dev.lockstep.raft.storage.io.UnfinishedOperations;
+import dev.lockstep.raft.storage.meta.UnfinishedMove;
 import dev.lockstep.raft.storage.meta.VolumeIdentity;
 import dev.lockstep.raft.storage.meta.VolumeLink;
 import dev.lockstep.raft.storage.snapshot.SnapshotName;
@@ -126,13 +128,25 @@ public final class VolumeChecks {
         }
     }
 
-    /** Refuses a log with snapshots beside it, which would be stale by the time of a next move. */
-    static void checkMoveIsComplete(Disk log) throws IOException {
-        if (log.list().stream().anyMatch(VolumeChecks::isSnapshot)) {
-            throw refusal(
-                    log + " has a snapshot volume and also holds snapshots: a move was interrupted",
-                    "Run " + MOVE + " again.");
+    static void checkMoveIsComplete(Disk log, boolean split) throws IOException {
+        String leftover = leftoverOfMove(log, split);
+        if (leftover != null) {
+            throw UnfinishedOperations.refusal("move-snapshots", log.toString(), leftover, "");
         }
+    }
+
+    /**
+     * Returns a file that shows an interrupted move, or null. Release 0.3 kept no record of a move,
+     * but left files of the other layout.
+     */
+    public static @Nullable String leftoverOfMove(Disk log, boolean split) throws IOException {
+        for (String name : log.list()) {
+            if (name.equals(UnfinishedMove.NAME)
+                    || (split ? isSnapshot(name) : name.equals(VolumeLink.NAME))) {
+                return name;
+            }
+        }
+        return null;
     }
 
     static StorageException notConfigured(Disk log) throws IOException {
