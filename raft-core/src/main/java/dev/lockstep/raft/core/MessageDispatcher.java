@@ -17,13 +17,16 @@ import dev.lockstep.raft.message.InstallPosition;
 import dev.lockstep.raft.message.InstallSnapshot;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.PreVoteReply;
+import dev.lockstep.raft.message.ReachProbe;
 import dev.lockstep.raft.message.ReadIndexReply;
+import dev.lockstep.raft.message.ReplicaClosed;
 import dev.lockstep.raft.message.RequestPreVote;
 import dev.lockstep.raft.message.RequestReadIndex;
 import dev.lockstep.raft.message.RequestSleep;
 import dev.lockstep.raft.message.RequestVote;
 import dev.lockstep.raft.message.SleepReply;
 import dev.lockstep.raft.message.SnapshotChunk;
+import dev.lockstep.raft.message.VoteReply;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.ReplicaId;
@@ -45,12 +48,21 @@ final class MessageDispatcher {
         if (state.knownLeader.hasHint()) {
             state.knownLeader.hint().heard(from);
         }
+        if (state.env.hasClosedPeers() && showsOpenReplica(message)) {
+            state.env.reopened(from.node());
+        }
         if (message instanceof FoundingState theirs) {
             onFoundingState(from, theirs);
         } else if (!state.bootstrap.isComplete()) {
             return; // no votes or acknowledgements until bootstrap is complete
         } else if (state.histories.isSuspect(from, message)) {
             return; // another group's log positions are meaningless here
+        } else if (message instanceof ReplicaClosed) {
+            if (state.configurations.membership().isVoter(from)) {
+                state.env.closed(from.node());
+            }
+        } else if (message instanceof ReachProbe probe) {
+            roles.current().onReachProbe(from, probe);
         } else if (message instanceof FetchSnapshot request) {
             state.snapshotSender().onFetch(from, request);
         } else if (message instanceof SnapshotChunk chunk) {
@@ -78,6 +90,16 @@ final class MessageDispatcher {
             }
             roles.current().onMessage(from, message);
         }
+    }
+
+    /** These messages share a lane with {@link ReplicaClosed}, so it cannot overtake them. */
+    private static boolean showsOpenReplica(Message message) {
+        return message instanceof Heartbeat
+                || message instanceof HeartbeatReply
+                || message instanceof RequestPreVote
+                || message instanceof PreVoteReply
+                || message instanceof RequestVote
+                || message instanceof VoteReply;
     }
 
     private void onFoundingState(ReplicaId from, FoundingState theirs) {

@@ -15,9 +15,11 @@ import dev.lockstep.raft.core.state.FounderSource;
 import dev.lockstep.raft.core.state.Readiness;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.ReplicaClosed;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerProgress;
 import dev.lockstep.raft.model.RaftOptions;
@@ -189,11 +191,16 @@ public final class RaftCore {
             onOptionsChanged(changed.options());
         } else if (event instanceof Event.Resign) {
             roles.current().onResign();
+        } else if (event instanceof Event.Closed) {
+            announceClose();
         } else if (event instanceof Event.Disconnected disconnected) {
             state.env.disconnected(disconnected.peer());
             roles.current().onDisconnected(disconnected.peer());
             state.histories.onDisconnected(disconnected.peer());
         } else if (event instanceof Event.NotListening closed) {
+            if (isFullVoterWithWitnesses()) {
+                state.env.closed(closed.peer());
+            }
             roles.current().onNotListening(closed.peer());
         } else if (event instanceof Event.ClusterVoters cluster) {
             roles.current().onClusterVoters(cluster.voters());
@@ -251,6 +258,16 @@ public final class RaftCore {
             state.health.draining(on);
             roles.current().onActivity(null, false);
             roles.current().acknowledgeAgain(); // the leader may quiesce before its next heartbeat
+        }
+    }
+
+    /** Tells every full voter, because the leader may change before this replica returns. */
+    private void announceClose() {
+        Membership membership = state.configurations.membership();
+        for (ReplicaId other : membership.replicas()) {
+            if (!other.equals(self()) && !other.isWitness() && membership.isVoter(other)) {
+                state.outbox.add(new Effect.Send(other, new ReplicaClosed(), false));
+            }
         }
     }
 
@@ -443,6 +460,14 @@ public final class RaftCore {
         return roles.fault();
     }
 
+    /** Returns whether this is a full voter of a group that has witnesses. */
+    public boolean isFullVoterWithWitnesses() {
+        return !state.configurations.isEmpty()
+                && state.configurations.membership().hasWitnesses()
+                && state.configurations.membership().isVoter(self())
+                && !self().isWitness();
+    }
+
     /** Returns whether this replica leads and its commits depend on witnesses. */
     public boolean runsOnWitness() {
         return roles.current() instanceof Leader leading
@@ -470,6 +495,13 @@ public final class RaftCore {
         return roles.current() instanceof Leader leading && roles.fault() == null
                 ? leading.transferTargets()
                 : List.of();
+    }
+
+    /** Makes a leader probe its voters' links, so that {@link #transferTargets} can use them. */
+    public void surveyReach() {
+        if (roles.current() instanceof Leader leading && roles.fault() == null) {
+            leading.surveyReach();
+        }
     }
 
     /** Returns the non-member that this leader has heard from on a node since a time, or null. */

@@ -19,6 +19,8 @@ public sealed interface Message
                 RequestChange,
                 CountCopies,
                 Resignation,
+                ReplicaClosed,
+                ReachProbe,
                 TimeoutNow,
                 InstallSnapshot,
                 InstallPosition,

@@ -71,8 +71,16 @@ final class LeaderBalancer {
         this.future = new PendingCall<LeaderBalance>(callbacks, loop).future();
     }
 
-    /** Starts the round after a delay that lets all leaders hear from a newly started host. */
+    /**
+     * Starts the round after a delay that lets all leaders hear from a newly started host, and find
+     * the voters with broken links.
+     */
     CompletableFuture<LeaderBalance> start(long delayNanos) {
+        for (GroupHandle group : groups) {
+            if (group.view().roleView().role() == Role.LEADER) {
+                group.operator().surveyReach();
+            }
+        }
         CompletableFuture<Void> heard = new CompletableFuture<>();
         EventLoop.Cancellation unusedTimer =
                 loop.loop().at(loop.clock().nanoTime() + delayNanos, () -> heard.complete(null));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -86,14 +87,38 @@ class ConnectivityTest {
             return;
         }
         world.run(world.now() + 4 * E);
+        if (hasBetterHub(graph, world.size, world.workingLeader())) {
+            world.run(world.now() + 8 * E); // a transfer can reveal a still better one
+        }
         int leader = world.workingLeader();
         long term = world.highestTerm();
         world.run(world.now() + 8 * E);
         if (leader >= 0 && world.workingLeader() == leader && world.highestTerm() == term) {
             stable++;
+            if (hasBetterHub(graph, world.size, leader)) {
+                failed.add(
+                        Long.toBinaryString(graph) + " keeps a worse leader, " + how + ", " + seed);
+            }
         } else {
             wandering++;
         }
+    }
+
+    /** Whether a server that the leader reaches has more two-way links than the leader. */
+    private static boolean hasBetterHub(long graph, int size, int leader) {
+        return leader >= 0
+                && links(graph, size, leader)
+                        .anyMatch(
+                                other ->
+                                        links(graph, size, other).count()
+                                                > links(graph, size, leader).count());
+    }
+
+    private static IntStream links(long graph, int size, int server) {
+        return IntStream.range(0, size)
+                .filter(other -> other != server)
+                .filter(other -> GraphWorld.passes(graph, size, server, other))
+                .filter(other -> GraphWorld.passes(graph, size, other, server));
     }
 
     private long percentile(double part) {
@@ -135,6 +160,7 @@ class ConnectivityTest {
             }
         }
         report("3 servers, all graphs");
+        assertThat(wandering).isZero();
         assertThat(failed).isEmpty();
         assertThat(percentile(0.99)).isLessThanOrEqualTo(4 * E);
     }
@@ -162,6 +188,7 @@ class ConnectivityTest {
             }
         }
         report("5 servers, sampled");
+        assertThat(wandering).isZero();
         assertThat(graphs).isGreaterThan(1_000);
         assertThat(failed).isEmpty();
         assertThat(percentile(0.99)).isLessThanOrEqualTo(4 * E);

@@ -3,6 +3,7 @@ package dev.lockstep.raft.core;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.ReachProbe;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.HardState;
@@ -27,6 +28,7 @@ final class GraphWorld {
     private static final long LATENCY_NANOS = 1_000_000;
 
     final int size;
+    private final String kinds;
     private final List<Server> servers = new ArrayList<>();
     private final PriorityQueue<Flight> network =
             new PriorityQueue<>(
@@ -41,15 +43,31 @@ final class GraphWorld {
      * @param fresh a bit set of the servers whose logs hold one more entry
      */
     GraphWorld(int size, int fresh, long seed) {
-        this.size = size;
+        this("v".repeat(size), fresh, seed);
+    }
+
+    /**
+     * @param kinds a letter per server: voter, learner, witness, or an old voter that drops probes
+     */
+    GraphWorld(String kinds, int fresh, long seed) {
+        this.kinds = kinds;
+        this.size = kinds.length();
+        List<ReplicaId> voters = new ArrayList<>();
+        List<ReplicaId> learners = new ArrayList<>();
         List<ReplicaId> ids = new ArrayList<>();
         for (int i = 0; i < size; i++) {
-            ids.add(new ReplicaId(NodeId.of("n" + (i + 1)), new UUID(3, i + 1)));
+            long high = kinds.charAt(i) == 'w' ? ReplicaId.WITNESS_VERSION << 12 : 3;
+            ids.add(new ReplicaId(NodeId.of("n" + (i + 1)), new UUID(high, i + 1)));
+            (kinds.charAt(i) == 'l' ? learners : voters).add(ids.get(i));
         }
-        Founding founding = new Founding(new UUID(1, 1), Membership.ofVoters(ids), true);
+        Founding founding =
+                new Founding(new UUID(1, 1), new Membership(voters, List.of(), learners), true);
         for (int i = 0; i < size; i++) {
             List<Entry> log =
                     CoreProbe.log((fresh >> i & 1) == 1 ? new long[] {1, 1} : new long[] {1});
+            if (ids.get(i).isWitness()) {
+                log = log.stream().map(Entry::forWitness).toList();
+            }
             SimDisk disk = new SimDisk(founding, new HardState(1, null), log);
             servers.add(new Server(i, ids.get(i), disk, ids, seed * 31 + i));
         }
@@ -63,6 +81,14 @@ final class GraphWorld {
 
     static boolean passes(long graph, int size, int from, int to) {
         return (graph >> (from * size + to) & 1) == 1;
+    }
+
+    RaftCore core(int server) {
+        return servers.get(server).core;
+    }
+
+    void step(int server, Event event) {
+        servers.get(server).step(event);
     }
 
     long now() {
@@ -172,8 +198,9 @@ final class GraphWorld {
 
         @Override
         public void send(Effect.Send effect) {
-            int to = ids.indexOf(effect.to());
-            if (passes(graph, size, number, to)) {
+            int to = ids.stream().map(ReplicaId::node).toList().indexOf(effect.to().node());
+            boolean unknown = kinds.charAt(to) == 'o' && effect.message() instanceof ReachProbe;
+            if (passes(graph, size, number, to) && !unknown) {
                 network.add(
                         new Flight(now + LATENCY_NANOS, flights++, number, to, effect.message()));
             }

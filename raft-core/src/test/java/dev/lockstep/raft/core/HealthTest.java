@@ -226,7 +226,7 @@ class HealthTest {
             leader.syncAll();
         }
         assertThat(leader.sent(TimeoutNow.class)).isEmpty();
-        for (int i = 0; i < 3; i++) {
+        for (int i = 0; i < 6; i++) { // includes the wait for probes, which these followers ignore
             heartbeats(leader, 1, higher, sick);
             leader.syncAll();
         }

@@ -6,6 +6,7 @@ import dev.lockstep.raft.core.progress.ProgressTracker;
 import dev.lockstep.raft.core.progress.Successors;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.Health;
+import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.model.NodeId;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,8 +16,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides when a leader transfers leadership on its own: when its disk or state machine is stalled,
  * when its disk is persistently much slower than a voter's, when its host is drained, or when a
- * voter has a higher priority. The target must be responsive, up to date and able to serve, so load
- * that slows all replicas causes no transfer.
+ * voter reaches more members or has a higher priority. Disk speed, priority and balancing never
+ * choose a voter that reaches fewer members, which would hand leadership back. The target must be
+ * responsive, up to date and able to serve, so load that slows all replicas causes no transfer.
  */
 public final class LeaderTransferPolicy {
     /** The request id of automatic transfers. */
@@ -28,6 +30,7 @@ public final class LeaderTransferPolicy {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     private final Environment env;
+    private final Outbox outbox;
     private final Health health;
     private final CommitQueue commits;
     private final ProgressTracker followers;
@@ -35,9 +38,17 @@ public final class LeaderTransferPolicy {
     private long nextStallTransferNanos;
     private long nextPriorityTransferNanos;
 
+    /** Null unless a member is missing or a transfer is being considered. */
+    private @Nullable ReachSurvey reach;
+
     public LeaderTransferPolicy(
-            Environment env, Health health, CommitQueue commits, ProgressTracker followers) {
+            Environment env,
+            Outbox outbox,
+            Health health,
+            CommitQueue commits,
+            ProgressTracker followers) {
         this.env = env;
+        this.outbox = outbox;
         this.health = health;
         this.commits = commits;
         this.followers = followers;
@@ -45,6 +56,49 @@ public final class LeaderTransferPolicy {
         // A new leader waits, so two replicas that disagree cannot pass leadership back and forth.
         this.nextStallTransferNanos = env.now();
         this.nextPriorityTransferNanos = env.now() + 2 * env.electionTimeoutNanos();
+    }
+
+    /** Starts, continues or ends the survey of the voters' links. Called at each heartbeat. */
+    public void survey() {
+        boolean missing = false;
+        boolean considered = false;
+        List<Progress> all = followers.all();
+        for (int i = 0; i < all.size(); i++) {
+            Progress follower = all.get(i);
+            missing |= followers.isMissing(follower);
+            considered |=
+                    (follower.priority() > env.options().electionPriority() || health.disk.isSlow())
+                            && followers.canLead(follower)
+                            && successors.canServe(follower);
+        }
+        if (missing || considered || isSurveying()) {
+            reach().onHeartbeat(considered);
+        } else {
+            reach = null;
+        }
+    }
+
+    /** Surveys all links for an election timeout, so that balancing can take them into account. */
+    public void requestSurvey() {
+        reach().request();
+    }
+
+    /** Returns whether a survey may yet lead to a transfer, so that the leader must stay active. */
+    public boolean isSurveying() {
+        return reach != null && reach.isInProgress();
+    }
+
+    public void onProbeResponse(Progress via, NodeId member) {
+        if (reach != null) {
+            reach.onResponse(via, member);
+        }
+    }
+
+    private ReachSurvey reach() {
+        if (reach == null) {
+            reach = new ReachSurvey(env, outbox, followers);
+        }
+        return reach;
     }
 
     /** Returns the follower that should lead instead, or null. Called at each heartbeat. */
@@ -61,18 +115,53 @@ public final class LeaderTransferPolicy {
                 better = best(this::relievesStall);
                 better = better == null ? drainedSuccessor() : better;
             } else {
-                better = best(each -> keepsUp(each) && (leaving || isMuchFaster(each)));
+                better =
+                        best(
+                                each ->
+                                        keepsUp(each)
+                                                && (leaving
+                                                        || (isMuchFaster(each)
+                                                                && reachesEnough(each))));
             }
             nextStallTransferNanos =
                     better == null ? nextStallTransferNanos : env.now() + 2 * timeout;
         }
         if (better == null && !leaving && env.now() - nextPriorityTransferNanos >= 0) {
-            int own = env.options().electionPriority();
-            better = best(each -> each.priority() > own && keepsUp(each) && !isSlower(each));
+            better = bestConnected();
+            if (better != null) {
+                health.holdPriority();
+            } else {
+                better = best(each -> isPreferred(each) && reachesEnough(each));
+            }
             nextPriorityTransferNanos =
                     better == null ? nextPriorityTransferNanos : env.now() + 4 * timeout;
         }
         return better;
+    }
+
+    private boolean isPreferred(Progress follower) {
+        int own = env.options().electionPriority();
+        return follower.priority() > own && keepsUp(follower) && !isSlower(follower);
+    }
+
+    /** Returns the voter that reaches the most members, if those are more than the leader's. */
+    private @Nullable Progress bestConnected() {
+        ReachSurvey survey = reach;
+        if (survey == null) {
+            return null;
+        }
+        Predicate<Progress> ahead = each -> survey.reachesMore(each) && keepsUp(each);
+        Progress best = best(ahead);
+        for (Progress more = best; more != null; ) {
+            best = more;
+            int advantage = survey.advantage(best, true);
+            more = best(ahead.and(each -> survey.advantage(each, true) > advantage));
+        }
+        return best;
+    }
+
+    private boolean reachesEnough(Progress follower) {
+        return reach != null && reach.clears(follower);
     }
 
     /**
@@ -107,6 +196,7 @@ public final class LeaderTransferPolicy {
                     && keepsUp(follower)
                     && !isSlower(follower)
                     && successors.canServe(follower)
+                    && (reach == null || !reach.reachesLess(follower))
                     && follower.priority() == env.options().electionPriority()) {
                 found.add(follower.replica.node());
             }

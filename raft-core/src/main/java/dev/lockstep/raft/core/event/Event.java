@@ -89,6 +89,9 @@ public sealed interface Event {
     /** This replica is about to close, and resigns if it leads. */
     record Resign() implements Event {}
 
+    /** This full voter of a group with witnesses closes now, and will acknowledge nothing more. */
+    record Closed() implements Event {}
+
     /** A client proposes an entry. */
     record Propose(Ticket ticket, EntryKind kind, Payload payload) implements Event {
         /** Proposes a state machine command. */

@@ -187,6 +187,21 @@ public final class ProgressTracker implements Iterable<Progress> {
                 && env.now() - follower.heardNanos() < env.electionTimeoutNanos();
     }
 
+    /** Returns whether the follower is a current member, rather than removed or replaced. */
+    public boolean isMember(Progress follower) {
+        return !follower.isReplaced() && configurations.membership().contains(follower.replica);
+    }
+
+    public boolean isVoter(Progress follower) {
+        return configurations.membership().isVoter(follower.replica);
+    }
+
+    /** Returns whether the follower is disconnected, or has been silent for an election timeout. */
+    public boolean isMissing(Progress follower) {
+        long since = Math.max(silenceResetNanos, follower.silentSinceNanos());
+        return isDisconnected(follower) || env.now() - since >= env.stretchedTimeoutNanos();
+    }
+
     /** Returns how long the leader has waited for responses from a quorum. */
     public long silenceNanos() {
         return env.now()

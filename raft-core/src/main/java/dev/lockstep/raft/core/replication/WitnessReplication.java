@@ -22,10 +22,12 @@ import java.util.List;
  * replica that can win.
  *
  * <p>If an entry has waited an election timeout for a majority made of full replicas while a quorum
- * still responds, the group <em>runs on the witness</em>. A position is then sent once the leader
- * and enough other full replicas have persisted it for the witnesses to complete a quorum. Until
- * more full replicas catch up, those disks have the only copies. Entries of older terms are sent
- * only with one of this term, because until then they can be overwritten (§3.6.2).
+ * still responds, the group <em>runs on the witness</em>. It does not wait if too many full
+ * replicas are known to have closed; a broken connection is no such knowledge. A position is then
+ * sent once the leader and enough other full replicas have persisted it for the witnesses to
+ * complete a quorum. Until more full replicas catch up, those disks have the only copies. Entries
+ * of older terms are sent only with one of this term, because until then they can be overwritten
+ * (§3.6.2).
  */
 public final class WitnessReplication {
     private final Environment env;
@@ -150,13 +152,25 @@ public final class WitnessReplication {
                     sendsUncommitted && full < highestLimit && waitedNanos >= timeout / 2;
             awaited = full < log.lastIndex() ? log.lastIndex() : 0;
             awaitedSinceNanos = env.now();
-        } else if (!sendsUncommitted
-                && waitedNanos >= timeout
+            waitedNanos = 0;
+        }
+        if (!sendsUncommitted
+                && full < awaited
+                && (waitedNanos >= timeout || isFullMajorityClosed())
                 && followers.silenceNanos() < timeout / 2) {
             sendsUncommitted = true;
             awaited = log.lastIndex();
             awaitedSinceNanos = env.now();
         }
         running = sendsUncommitted || running && full < highestLimit;
+    }
+
+    /** Returns whether closed replicas rule out a majority made of full replicas. */
+    private boolean isFullMajorityClosed() {
+        return env.hasClosedPeers() && followers.reached(1, this::openInFull) == 0;
+    }
+
+    private long openInFull(Progress follower) {
+        return follower.replica.isWitness() || env.isClosed(follower.replica.node()) ? 0 : 1;
     }
 }

@@ -350,7 +350,7 @@ public final class Follower extends RoleState {
                         heartbeat.round(),
                         state.promises.give(),
                         state.health.reportedStallMillis(),
-                        state.env.options().electionPriority()));
+                        state.health.reportPriority()));
     }
 
     // ---- quiescence ----
@@ -377,6 +377,7 @@ public final class Follower extends RoleState {
                 && state.disk.durableIndex() == last.index()
                 && state.terms.isDurable()
                 && state.health.isIdle()
+                && !state.health.holdsPriority()
                 && state.snapshotsAreIdle()
                 && !state.knownLeader.isCutOff()
                 && !state.corrupt.exist()

@@ -26,6 +26,7 @@ import dev.lockstep.raft.message.HeartbeatReply;
 import dev.lockstep.raft.message.InstallPosition;
 import dev.lockstep.raft.message.InstallSnapshot;
 import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.ReachProbe;
 import dev.lockstep.raft.message.RequestReadIndex;
 import dev.lockstep.raft.message.RequestSleep;
 import dev.lockstep.raft.message.SleepReply;
@@ -101,7 +102,8 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         readHandler =
                 new ReadHandler(state.terms, state.outbox, state.commits, followers, reads, leases);
         transferPolicy =
-                new LeaderTransferPolicy(state.env, state.health, state.commits, followers);
+                new LeaderTransferPolicy(
+                        state.env, state.outbox, state.health, state.commits, followers);
         witnesses =
                 new WitnessReplication(
                         state.env,
@@ -244,6 +246,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
                 && state.health.isIdle()
                 && state.snapshotsAreIdle()
                 && isIdle()
+                && !transferPolicy.isSurveying()
                 && followers.areSettled();
     }
 
@@ -273,6 +276,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
                 follower.tryAgain();
             }
         }
+        transferPolicy.survey();
         if (transfer == null) {
             Progress successor = transferPolicy.successor();
             if (successor != null) {
@@ -439,6 +443,21 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         return isHandingOver() || !reconfiguration.isIdle()
                 ? List.of()
                 : transferPolicy.transferTargets();
+    }
+
+    /** Starts finding out which voters reach as many members, for {@link #transferTargets}. */
+    public void surveyReach() {
+        if (!quiescence.isQuiescent()) {
+            transferPolicy.requestSurvey();
+        }
+    }
+
+    @Override
+    public void onReachProbe(ReplicaId from, ReachProbe probe) {
+        Progress follower = followers.of(from);
+        if (follower != null && probe.response()) {
+            transferPolicy.onProbeResponse(follower, probe.member());
+        }
     }
 
     // ---- proposals ----

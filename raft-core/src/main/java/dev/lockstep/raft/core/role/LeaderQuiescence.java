@@ -13,6 +13,7 @@ import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.HeartbeatReply;
 import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.ReachProbe;
 import dev.lockstep.raft.message.RequestReadIndex;
 import dev.lockstep.raft.message.RequestSleep;
 import dev.lockstep.raft.message.SleepReply;
@@ -93,6 +94,7 @@ public final class LeaderQuiescence {
             }
             return !(message instanceof HeartbeatReply
                     || message instanceof AppendAccepted
+                    || message instanceof ReachProbe
                     || message instanceof RequestSleep
                     || message instanceof SleepReply);
         }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.core.role;
 
+import dev.lockstep.raft.core.election.ReachRelay;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
@@ -7,6 +8,7 @@ import dev.lockstep.raft.core.read.ReadHandler;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.ReachProbe;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.LogPosition;
@@ -124,6 +126,17 @@ public abstract sealed class RoleState
         if (!theirs.answer()) {
             state.outbox.sendDurably(from, state.histories.state(true));
         }
+    }
+
+    /** Responds to or relays a probe of the leader. */
+    public void onReachProbe(ReplicaId from, ReachProbe probe) {
+        ReachRelay.onProbe(
+                state.env.self(),
+                state.knownLeader.replica(),
+                state.configurations.membership(),
+                state.outbox,
+                from,
+                probe);
     }
 
     /** Called with the voters of the host's other groups. */

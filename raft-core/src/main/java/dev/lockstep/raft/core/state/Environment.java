@@ -24,6 +24,7 @@ public final class Environment {
     private final SplittableRandom random;
     private final @Nullable LogPosition durableState;
     private Set<NodeId> unreachable = Collections.emptySet();
+    private Set<NodeId> closed = Collections.emptySet();
     private long nowNanos;
     private long wallMillis;
     private long logMillis;
@@ -115,6 +116,7 @@ public final class Environment {
     }
 
     public void connected(NodeId node) {
+        reopened(node);
         if (unreachable.remove(node) && unreachable.isEmpty()) {
             unreachable = Collections.emptySet();
         }
@@ -125,6 +127,29 @@ public final class Environment {
             unreachable = new TreeSet<>(); // allocated on use, to keep idle groups small
         }
         unreachable.add(node);
+    }
+
+    /** Returns whether any replica is known to have closed. */
+    public boolean hasClosedPeers() {
+        return !closed.isEmpty();
+    }
+
+    /** Returns whether the node's replica has closed or its process has exited. */
+    public boolean isClosed(NodeId node) {
+        return closed.contains(node);
+    }
+
+    public void closed(NodeId node) {
+        if (closed.isEmpty()) {
+            closed = new TreeSet<>();
+        }
+        closed.add(node);
+    }
+
+    public void reopened(NodeId node) {
+        if (closed.remove(node) && closed.isEmpty()) {
+            closed = Collections.emptySet();
+        }
     }
 
     public void changeOptions(RaftOptions next) {

@@ -111,6 +111,11 @@ public final class OperatorHandle {
         return waiter.future();
     }
 
+    /** Makes a leader probe its voters' links, ahead of {@link #transferTargets}. */
+    public void surveyReach() {
+        group.lifecycle().submit(false, open -> open.core().surveyReach(), stopped -> {});
+    }
+
     /** Tells the replica whether its host is draining. A stopped replica need not know. */
     public void drainChanged() {
         group.lifecycle()

@@ -830,6 +830,10 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
                 step(new Event.Resign());
                 runEffects();
             }
+            if (core.fault() == null && core.isFullVoterWithWitnesses()) {
+                step(new Event.Closed());
+                runEffects();
+            }
             publishLeadership();
         } finally {
             closed = true;

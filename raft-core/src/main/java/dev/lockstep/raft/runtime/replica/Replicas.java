@@ -131,12 +131,14 @@ public final class Replicas {
         }
     }
 
-    /** Reports a peer's closed port to the replicas that follow it and are not quiescent. */
+    /** Reports a peer's closed port to its active followers, and to groups with witnesses. */
     public void notListening(NodeId peer) {
         Event event = new Event.NotListening(peer);
         for (Replica replica : byKey.values()) {
             ReplicaId leader = replica.core().leader();
-            if (leader != null && leader.node().equals(peer) && !replica.core().isQuiescent()) {
+            boolean follows = leader != null && leader.node().equals(peer);
+            if ((follows && !replica.core().isQuiescent())
+                    || replica.core().isFullVoterWithWitnesses()) {
                 replica.turn().add(() -> replica.step(event));
             }
         }

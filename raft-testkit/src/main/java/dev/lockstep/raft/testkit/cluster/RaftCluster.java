@@ -221,11 +221,18 @@ public final class RaftCluster implements AutoCloseable {
         List<NodeId> side = Arrays.stream(isolated).map(this::known).toList();
         for (NodeId inside : side) {
             for (NodeId outside : nodes) {
-                if (!side.contains(outside) && !cuts.between(inside, outside)) {
-                    cuts.add(inside, outside);
-                    environment.cut(inside, outside);
+                if (!side.contains(outside)) {
+                    cut(inside, outside);
                 }
             }
+        }
+    }
+
+    /** Drops the messages between two nodes, in both directions. */
+    void cut(NodeId one, NodeId other) {
+        if (!cuts.between(one, other)) {
+            cuts.add(one, other);
+            environment.cut(one, other);
         }
     }
 

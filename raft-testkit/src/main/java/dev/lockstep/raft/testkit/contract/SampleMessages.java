@@ -22,7 +22,9 @@ import dev.lockstep.raft.message.LogTimeReply;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.PreVoteReply;
 import dev.lockstep.raft.message.ProposalReply;
+import dev.lockstep.raft.message.ReachProbe;
 import dev.lockstep.raft.message.ReadIndexReply;
+import dev.lockstep.raft.message.ReplicaClosed;
 import dev.lockstep.raft.message.RequestAttributes;
 import dev.lockstep.raft.message.RequestChange;
 import dev.lockstep.raft.message.RequestLogTime;
@@ -81,6 +83,9 @@ final class SampleMessages {
         return List.of(
                 new FetchSnapshot(INDEX, SNAPSHOT, INDEX + 1, true),
                 new CompressedChunk(SNAPSHOT, INDEX, 2000, Samples.payload(1000)),
+                new ReplicaClosed(),
+                new ReachProbe(Samples.N3, false),
+                new ReachProbe(Samples.N3, true),
                 new FoundingState(founders, Samples.FOUNDING.completed(), true, List.of()),
                 new FoundingState(
                         founders, Samples.FOUNDING.completed(), true, List.of(Samples.N2)),

@@ -22,7 +22,9 @@ import dev.lockstep.raft.message.LogTimeReply;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.PreVoteReply;
 import dev.lockstep.raft.message.ProposalReply;
+import dev.lockstep.raft.message.ReachProbe;
 import dev.lockstep.raft.message.ReadIndexReply;
+import dev.lockstep.raft.message.ReplicaClosed;
 import dev.lockstep.raft.message.RequestAttributes;
 import dev.lockstep.raft.message.RequestChange;
 import dev.lockstep.raft.message.RequestLogTime;
@@ -161,6 +163,8 @@ public final class Samples {
             case 34 ->
                     new CompressedChunk(
                             snapshot(random), random.nextInt(1_000), 9, Payload.of("zlib"));
+            case 35 -> new ReplicaClosed();
+            case 36 -> new ReachProbe(NodeId.of("n" + index), random.nextBoolean());
             default -> throw new IllegalArgumentException("no sample for kind " + kind);
         };
     }

@@ -4,6 +4,8 @@ import static dev.lockstep.raft.transport.netty.codec.AppendEntriesFormat.positi
 
 import dev.lockstep.raft.message.LogTimeReply;
 import dev.lockstep.raft.message.PreVoteReply;
+import dev.lockstep.raft.message.ReachProbe;
+import dev.lockstep.raft.message.ReplicaClosed;
 import dev.lockstep.raft.message.RequestLogTime;
 import dev.lockstep.raft.message.RequestPreVote;
 import dev.lockstep.raft.message.RequestVote;
@@ -38,7 +40,27 @@ final class ElectionFormats {
                 w -> new LogTimeReply(w.getSentNanos(), w.getMillis(), w.getConfirmed()));
     }
 
+    private static void addAvailability(MessageFormats formats) {
+        formats.generated(
+                Wire.Envelope.REPLICA_CLOSED_FIELD_NUMBER,
+                ReplicaClosed.class,
+                Wire.ReplicaClosed.getDefaultInstance(),
+                m -> Wire.ReplicaClosed.getDefaultInstance(),
+                w -> new ReplicaClosed());
+        formats.generated(
+                Wire.Envelope.REACH_PROBE_FIELD_NUMBER,
+                ReachProbe.class,
+                Wire.ReachProbe.getDefaultInstance(),
+                m ->
+                        Wire.ReachProbe.newBuilder()
+                                .setMember(m.member().value())
+                                .setResponse(m.response())
+                                .build(),
+                w -> new ReachProbe(NodeId.of(w.getMember()), w.getResponse()));
+    }
+
     static void addTo(MessageFormats formats) {
+        addAvailability(formats);
         addLogTime(formats);
         formats.generated(
                 Wire.Envelope.REQUEST_PRE_VOTE_FIELD_NUMBER,

@@ -25,7 +25,9 @@ import dev.lockstep.raft.message.LogTimeReply;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.PreVoteReply;
 import dev.lockstep.raft.message.ProposalReply;
+import dev.lockstep.raft.message.ReachProbe;
 import dev.lockstep.raft.message.ReadIndexReply;
+import dev.lockstep.raft.message.ReplicaClosed;
 import dev.lockstep.raft.message.RequestAttributes;
 import dev.lockstep.raft.message.RequestChange;
 import dev.lockstep.raft.message.RequestLogTime;
@@ -344,6 +346,8 @@ class GoldenBytesTest {
         messages.put("CountCopies", new CountCopies(9, 300));
         messages.put("RequestAttributes", new RequestAttributes(9, 7));
         messages.put("AttributesReply", new AttributesReply(9, Map.of("a", "b")));
+        messages.put("ReplicaClosed", new ReplicaClosed());
+        messages.put("ReachProbe", new ReachProbe(N1, true));
         messages.put("RequestLogTime", new RequestLogTime(9));
         messages.put("LogTimeReply", new LogTimeReply(9, 300, true));
         MembershipChange.Builder change = MembershipChange.builder().addVoter("n3").remove("n1");

@@ -1,0 +1,154 @@
+package dev.lockstep.raft.core.election;
+
+import dev.lockstep.raft.core.progress.Progress;
+import dev.lockstep.raft.core.progress.ProgressTracker;
+import dev.lockstep.raft.core.state.Environment;
+import dev.lockstep.raft.core.state.Outbox;
+import dev.lockstep.raft.message.ReachProbe;
+import dev.lockstep.raft.model.NodeId;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Compares the members that the leader reaches with those that its possible successors reach. A
+ * successor reaches a member if a {@link ReachProbe} has made the round trip through both within
+ * the election timeout. Connection events would not do: they are late when packets are dropped, and
+ * say nothing about a host that never connected.
+ *
+ * <p>Older versions drop probes. The leader recognizes them because they do not respond to a direct
+ * probe either, and leaves their unknown links out of any decision to move leadership.
+ */
+final class ReachSurvey {
+    /** One or two lost probes do not make a link look broken. */
+    private static final int ROUNDS_PER_TIMEOUT = 4;
+
+    private final Environment env;
+    private final Outbox outbox;
+    private final ProgressTracker followers;
+
+    /** When a response last arrived, by the node that delivered it and the one that responded. */
+    private final Map<NodeId, Map<NodeId, Long>> respondedNanos = new TreeMap<>();
+
+    /** Since when each voter has reached more than the leader, without interruption. */
+    private final Map<NodeId, Long> aheadSinceNanos = new TreeMap<>();
+
+    private long nextRoundNanos;
+
+    /** The number of consecutive rounds that probed all links, up to {@code ROUNDS_PER_TIMEOUT}. */
+    private int fullRounds;
+
+    /** The number of rounds that are left of {@link #request}. */
+    private int requestedRounds;
+
+    ReachSurvey(Environment env, Outbox outbox, ProgressTracker followers) {
+        this.env = env;
+        this.outbox = outbox;
+        this.followers = followers;
+        this.nextRoundNanos = env.now();
+    }
+
+    /** Probes all links for the next election timeout. */
+    void request() {
+        requestedRounds = ROUNDS_PER_TIMEOUT;
+    }
+
+    /** Returns whether the survey was requested, or has found a link that the leader lacks. */
+    boolean isInProgress() {
+        return requestedRounds > 0 || followers.all().stream().anyMatch(this::reachesMissed);
+    }
+
+    /**
+     * Sends the probes that are due. While a member is simply down, only the links to it are
+     * probed.
+     *
+     * @param everyLink whether a transfer for another reason awaits the result
+     */
+    void onHeartbeat(boolean everyLink) {
+        for (Progress voter : followers) {
+            if (followers.canLead(voter) && advantage(voter, true) > 0) {
+                aheadSinceNanos.putIfAbsent(voter.replica.node(), env.now());
+            } else {
+                aheadSinceNanos.remove(voter.replica.node());
+            }
+        }
+        if (env.now() - nextRoundNanos < 0) {
+            return;
+        }
+        nextRoundNanos = env.now() + env.stretchedTimeoutNanos() / ROUNDS_PER_TIMEOUT;
+        boolean full = everyLink || isInProgress();
+        fullRounds = full ? Math.min(fullRounds + 1, ROUNDS_PER_TIMEOUT) : 0;
+        requestedRounds = Math.max(0, requestedRounds - 1);
+        for (Progress member : followers) {
+            if (followers.isMember(member) && (full || followers.isMissing(member))) {
+                probe(member);
+            }
+        }
+    }
+
+    private void probe(Progress member) {
+        ReachProbe probe = new ReachProbe(member.replica.node(), false);
+        for (Progress via : followers) {
+            if (via == member ? !followers.isDisconnected(via) : followers.canLead(via)) {
+                outbox.send(via.replica, probe);
+            }
+        }
+    }
+
+    void onResponse(Progress via, NodeId member) {
+        respondedNanos
+                .computeIfAbsent(via.replica.node(), node -> new TreeMap<>())
+                .put(member, env.now());
+    }
+
+    /** Returns whether the voter has reached more than the leader for an election timeout. */
+    boolean reachesMore(Progress voter) {
+        Long since = aheadSinceNanos.get(voter.replica.node());
+        return since != null && env.now() - since >= env.stretchedTimeoutNanos();
+    }
+
+    /** Returns whether the voter is known to reach less than the leader. */
+    boolean reachesLess(Progress voter) {
+        return responds(voter, voter) && advantage(voter, false) < 0;
+    }
+
+    /**
+     * Returns whether the voter's links have had time to respond, and are not known to be worse.
+     */
+    boolean clears(Progress voter) {
+        return advantage(voter, true) >= 0 || (fullRounds > 1 && !reachesLess(voter));
+    }
+
+    /**
+     * Returns how much more the voter reaches than the leader. One voter outweighs all learners, so
+     * a successor that is not behind has a quorum.
+     *
+     * @param strict whether a member that ignores probes counts as out of the voter's reach
+     */
+    int advantage(Progress voter, boolean strict) {
+        int sum = 0;
+        for (Progress member : followers) {
+            if (member != voter
+                    && followers.isMember(member)
+                    && (strict || responds(member, member) || responds(voter, member))) {
+                int weight = followers.isVoter(member) ? followers.all().size() : 1;
+                sum += (responds(voter, member) ? weight : 0) - (isMissed(member) ? 0 : weight);
+            }
+        }
+        return sum;
+    }
+
+    private boolean reachesMissed(Progress voter) {
+        return followers.all().stream().anyMatch(each -> isMissed(each) && responds(voter, each));
+    }
+
+    /** A member that responds only to probes would ignore the next leader too. */
+    private boolean isMissed(Progress member) {
+        return followers.isMissing(member) && !responds(member, member);
+    }
+
+    private boolean responds(Progress via, Progress member) {
+        Map<NodeId, Long> delivered = respondedNanos.get(via.replica.node());
+        Long nanos = delivered == null ? null : delivered.get(member.replica.node());
+        return nanos != null && env.now() - nanos < env.stretchedTimeoutNanos();
+    }
+}
