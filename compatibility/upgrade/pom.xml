@@ -16,8 +16,9 @@
 
     <properties>
         <lockstep.first-release>b7d4f7bca62fde3ffb22ab6492bdccc585b32d3b</lockstep.first-release>
+        <lockstep.second-release>4209f61bc6ca237453455b79a8e082df764d04f2</lockstep.second-release>
         <!-- The latest release. The harness also upgrades from it. -->
-        <lockstep.released>4209f61bc6ca237453455b79a8e082df764d04f2</lockstep.released>
+        <lockstep.released>bdf820fb35c6898de11dfbafb7d292e2e34d5271</lockstep.released>
         <!-- The tests share one build of each release. -->
         <lockstep.forks>1</lockstep.forks>
         <!-- Test dependencies only: japicmp's own libraries need not converge. -->
@@ -98,6 +99,7 @@
                 <configuration>
                     <systemPropertyVariables>
                         <lockstep.first-release>${lockstep.first-release}</lockstep.first-release>
+                        <lockstep.second-release>${lockstep.second-release}</lockstep.second-release>
                         <lockstep.released>${lockstep.released}</lockstep.released>
                         <maven.home>${maven.home}</maven.home>
                         <maven.repo.local>${settings.localRepository}</maven.repo.local>

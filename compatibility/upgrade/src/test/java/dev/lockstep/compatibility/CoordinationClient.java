@@ -23,17 +23,18 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
  * A remote client that creates, describes and releases one of each structure under a name. It may
- * use only the latest release's API.
+ * use only the API of release 0.2.
  */
-final class CoordinationClient {
+class CoordinationClient {
     /** Outlasts a test, so that only lost state can end a lease. */
-    private static final Duration TTL = Duration.ofHours(1);
+    static final Duration TTL = Duration.ofHours(1);
 
-    private final Coordination coordination;
+    final Coordination coordination;
     private final GroupClient counter;
     private final Map<String, Held> held = new HashMap<>();
 
@@ -51,7 +52,7 @@ final class CoordinationClient {
 
     private record Held(List<Queue> queues, Lease lease) {}
 
-    private CoordinationClient(RaftClient client) {
+    CoordinationClient(RaftClient client) {
         coordination =
                 Coordination.builder()
                         .leaseTtl(TTL)
@@ -61,6 +62,11 @@ final class CoordinationClient {
 
     /** Takes the cluster's name and its seeds, and answers requests on standard input. */
     public static void main(String[] arguments) throws IOException {
+        serve(arguments, CoordinationClient::new);
+    }
+
+    static void serve(String[] arguments, Function<RaftClient, CoordinationClient> factory)
+            throws IOException {
         var requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));
         try (RaftClient remote =
                 RaftClient.builder()
@@ -68,7 +74,7 @@ final class CoordinationClient {
                         .seeds(arguments[1].split(",", -1))
                         .timeout(Duration.ofMinutes(1))
                         .build()) {
-            CoordinationClient client = new CoordinationClient(remote);
+            CoordinationClient client = factory.apply(remote);
             for (String line = requests.readLine(); line != null; line = requests.readLine()) {
                 String[] words = line.split(" ", -1);
                 System.out.println(Program.REPLY + client.answer(words[0], words[1]));
@@ -76,7 +82,7 @@ final class CoordinationClient {
         }
     }
 
-    private String answer(String request, String name) {
+    String answer(String request, String name) {
         return switch (request) {
             case "create" -> create(name);
             case "describe" -> describe(name);
@@ -85,7 +91,7 @@ final class CoordinationClient {
         };
     }
 
-    private String create(String name) {
+    String create(String name) {
         List<Queue> queues =
                 List.of(
                         Queue.of(() -> coordination.lock(name).acquireAsync()),
@@ -110,7 +116,7 @@ final class CoordinationClient {
     }
 
     /** Returns the same text on every call, unless state was lost or a retry was applied again. */
-    private String describe(String name) {
+    String describe(String name) {
         DistributedMap map = coordination.map(name);
         String[] id = map.get("session").orElseThrow().text().split(" ", -1);
         var session = new SessionId(Long.parseLong(id[0]), Long.parseLong(id[1]));
@@ -127,7 +133,7 @@ final class CoordinationClient {
                 map.list("").entries());
     }
 
-    private String release(String name) {
+    String release(String name) {
         Held state = held.remove(name);
         List<Boolean> handedOver = state.queues().stream().map(Queue::handOver).toList();
         boolean wasValid = state.lease().isValid();

@@ -20,6 +20,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /** Processes of {@link CoordinationHost} and {@link CoordinationClient}, each on any version. */
 final class CoordinationCluster implements AutoCloseable {
@@ -27,18 +29,27 @@ final class CoordinationCluster implements AutoCloseable {
 
     private final Path directory;
     private final String name;
+    private final Class<?> hostMain;
+    private final List<UnaryOperator<String>> settings = new ArrayList<>();
     private final Map<String, Ports> ports = new LinkedHashMap<>();
     private final Map<String, Program> hosts = new LinkedHashMap<>();
     private final List<Program> programs = new ArrayList<>();
     private final HttpClient http = HttpClient.newHttpClient();
 
-    CoordinationCluster(Path parent, String name, String... nodes) throws IOException {
+    CoordinationCluster(Path parent, String name, Class<?> hostMain, String... nodes)
+            throws IOException {
         this.directory = Files.createDirectory(parent.resolve(name));
         this.name = name;
+        this.hostMain = hostMain;
         Files.writeString(tokenFile(), "compatibility-test-token");
         for (String node : nodes) {
             ports.put(node, new Ports(new ReservedPort(), new ReservedPort(), new ReservedPort()));
         }
+    }
+
+    /** Adds a line, which may depend on the node, to the configuration of hosts started later. */
+    void configure(UnaryOperator<String> setting) {
+        settings.add(setting);
     }
 
     Path data(String node) {
@@ -58,7 +69,7 @@ final class CoordinationCluster implements AutoCloseable {
     }
 
     void startWithoutWaiting(Version version, String node) throws IOException {
-        hosts.put(node, launch(version, node, CoordinationHost.class, configure(node)));
+        hosts.put(node, launch(version, node, hostMain, writeConfiguration(node)));
     }
 
     void kill(String... nodes) {
@@ -80,7 +91,7 @@ final class CoordinationCluster implements AutoCloseable {
     }
 
     /** Returns the options with which {@code lockstep} reaches the running hosts. */
-    List<String> endpoints() {
+    private List<String> endpoints() {
         return List.of("--endpoints=" + running(Ports::admin), "--token-file=" + tokenFile());
     }
 
@@ -93,6 +104,45 @@ final class CoordinationCluster implements AutoCloseable {
         PrintWriter out = new PrintWriter(text);
         int exit = Main.run(Map.of(), out, out, words.toArray(String[]::new));
         assertThat(exit).as("%s printed:%n%s", words, text).isZero();
+    }
+
+    /** Runs a release's {@code lockstep} command and requires it to succeed. */
+    void lockstep(Version version, String... arguments) throws IOException, InterruptedException {
+        List<String> words = new ArrayList<>(endpoints());
+        words.addAll(List.of(arguments));
+        version.run(Version.COMMAND, words.toArray());
+    }
+
+    /** Restores a backup set as this cluster's only node, and starts it. */
+    void restore(Version version, Path set, String node) throws IOException, InterruptedException {
+        List<Object> words =
+                new ArrayList<>(List.of("restore", "--cluster=" + name, "--node=" + node, "--yes"));
+        words.add("--into=" + data(node));
+        try (Stream<Path> files = Files.list(set)) {
+            files.filter(file -> !file.getFileName().toString().startsWith("."))
+                    .forEach(words::add);
+        }
+        version.storageTool(words.toArray());
+        start(version, node);
+    }
+
+    void awaitOutput(String node, String text) throws InterruptedException {
+        Await.until(
+                () -> node + " did not log '" + text + "':\n" + host(node).output(),
+                () -> host(node).output().contains(text));
+    }
+
+    void awaitInstalledSnapshots(String node, int groups) throws InterruptedException {
+        Await.until(
+                () -> node + " did not install a snapshot of each group",
+                () ->
+                        get(node, "/metrics")
+                                        .body()
+                                        .lines()
+                                        .filter(line -> line.contains("event=\"installed\""))
+                                        .filter(line -> !line.endsWith(" 0.0"))
+                                        .count()
+                                == groups);
     }
 
     /** Takes a snapshot of every group on every running host, which also compacts the log. */
@@ -111,23 +161,25 @@ final class CoordinationCluster implements AutoCloseable {
         }
     }
 
-    private Path configure(String node) throws IOException {
+    private Path writeConfiguration(String node) throws IOException {
         String peers =
                 ports.keySet().stream()
                         .map(each -> each + "=" + address(ports.get(each).peer()))
                         .collect(joining(","));
-        return Files.write(
-                directory.resolve(node + ".properties"),
-                List.of(
-                        "cluster=" + name,
-                        "node=" + node,
-                        "peers=" + peers,
-                        "storage.directory=" + data(node),
-                        "storage.segment-bytes=1MiB",
-                        "kept-log-bytes=0", // a host that was down must install a snapshot
-                        "client-server.listen=" + address(ports.get(node).client()),
-                        "admin.listen=" + address(ports.get(node).admin()),
-                        "admin.token-file=" + tokenFile()));
+        List<String> lines =
+                new ArrayList<>(
+                        List.of(
+                                "cluster=" + name,
+                                "node=" + node,
+                                "peers=" + peers,
+                                "storage.directory=" + data(node),
+                                "storage.segment-bytes=1MiB",
+                                "kept-log-bytes=0", // a host that was down must install a snapshot
+                                "client-server.listen=" + address(ports.get(node).client()),
+                                "admin.listen=" + address(ports.get(node).admin()),
+                                "admin.token-file=" + tokenFile()));
+        settings.forEach(setting -> lines.add(setting.apply(node)));
+        return Files.write(directory.resolve(node + ".properties"), lines);
     }
 
     private Program launch(Version version, String role, Class<?> main, Object... arguments)

@@ -18,8 +18,9 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import java.util.Map;
 
-/** Hosts the coordination group and a counter. It may use only the latest release's API. */
+/** Hosts the coordination group and a counter. It may use only the API of release 0.2. */
 final class CoordinationHost {
     static final String COUNTER = "counter";
 
@@ -27,10 +28,15 @@ final class CoordinationHost {
 
     /** Takes a configuration file, and proposes each line of standard input, in hexadecimal. */
     public static void main(String[] arguments) throws IOException {
-        HostConfig config = HostConfig.loader().file(Path.of(arguments[0])).load();
+        run(arguments[0], Map.of());
+    }
+
+    static void run(String file, Map<String, StateMachine> otherGroups) throws IOException {
+        HostConfig config = HostConfig.loader().file(Path.of(file)).load();
         try (RaftHost host = config.hostBuilder().start();
                 Coordination coordination = Coordination.open(host)) {
             var unused = host.open(COUNTER, new Counter());
+            otherGroups.forEach(host::open);
             try (ClientServer server = config.clientServer().orElseThrow().start(host)) {
                 System.out.println(Program.REPLY + coordination.group().id() + server.address());
                 var requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));

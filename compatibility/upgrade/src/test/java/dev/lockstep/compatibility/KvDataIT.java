@@ -10,11 +10,12 @@ import dev.lockstep.raft.harness.process.ScriptedNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** Opens snapshots, logs and backups that hold the latest release's version 2 KV data. */
+/** Opens snapshots, logs and backups that hold a release's version 2 KV data. */
 class KvDataIT {
     private static final List<String> WRITES =
             List.of(
@@ -34,9 +35,10 @@ class KvDataIT {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
-    @Test
-    void dataDirectoryOpensAfterACrashAndItsBackupRestores() throws Exception {
-        Version released = Release.LATEST.version();
+    @ParameterizedTest
+    @EnumSource(names = {"SECOND", "LATEST"})
+    void dataDirectoryOpensAfterACrashAndItsBackupRestores(Release release) throws Exception {
+        Version released = release.version();
         Version current = Version.current();
         var plan = new ScriptedCluster.Plan("--segment-bytes=4194304");
         try (ScriptedCluster cluster =

@@ -17,7 +17,7 @@ import java.io.InputStreamReader;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
 
-/** A remote client of this version that uses the features which the latest release lacks. */
+/** A remote client of this version that uses the features which release 0.2 lacks. */
 final class NewFeatureClient {
     private NewFeatureClient() {}
 

@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 /** A released commit, which this module's pom.xml names. It is built on first use. */
 enum Release {
     FIRST("lockstep.first-release"),
+    SECOND("lockstep.second-release"),
     LATEST("lockstep.released");
 
     private final String property;
@@ -17,9 +18,15 @@ enum Release {
         this.property = property;
     }
 
+    /**
+     * Returns the release's jars, and this version's Jackson, which the KV server does not bring.
+     */
     Version version() throws IOException, InterruptedException {
         try (Stream<Path> jars = Files.list(build().resolve("lib"))) {
-            return new Version(jars.sorted().toList());
+            Stream<Path> jackson =
+                    Version.current().jars().stream()
+                            .filter(jar -> jar.getFileName().toString().startsWith("jackson-"));
+            return new Version(Stream.concat(jars.sorted(), jackson).toList());
         }
     }
 

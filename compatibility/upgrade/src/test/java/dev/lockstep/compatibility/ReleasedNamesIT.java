@@ -20,6 +20,7 @@ class ReleasedNamesIT {
             delimiter = ';',
             textBlock =
                     """
+                    docs/reference/configuration.md; (?m)^\\| `([a-z][^`]*)`
                     docs/reference/metrics.md; (?m)^\\| `(lockstep\\.[^`]+` \\| \\w+) \\|
                     raft-spring-boot-starter/src/main/resources/META-INF/spring-configuration-metadata.json; "name": "([^"]+)"
                     """)

@@ -1,0 +1,13 @@
+package dev.lockstep.compatibility;
+
+import java.io.IOException;
+import java.util.Map;
+
+/** A {@link CoordinationHost} that also hosts a {@link Catalog}, so it needs the latest release. */
+final class LatestHost {
+    private LatestHost() {}
+
+    public static void main(String[] arguments) throws IOException {
+        CoordinationHost.run(arguments[0], Map.of(Catalog.GROUP, new Catalog()));
+    }
+}
