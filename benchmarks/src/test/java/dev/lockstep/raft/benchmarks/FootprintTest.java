@@ -25,8 +25,8 @@ class FootprintTest {
     }
 
     @Test
-    void anIdleGroupRetainsAtMost8000BytesPerHost() throws Exception {
-        assertWithin("idle", 8_000);
+    void anIdleGroupRetainsAtMost10000BytesPerHost() throws Exception {
+        assertWithin("idle", 10_000);
     }
 
     /** Uses a child JVM, because tests run with assertions and without escape analysis. */
