@@ -103,8 +103,12 @@ final class MessageDispatcher {
     }
 
     private void onFoundingState(ReplicaId from, FoundingState theirs) {
+        if (theirs.answer() && theirs.topic() == FoundingState.Topic.UNOPENED) {
+            state.unopened.responded(from.node()); // it says nothing about that host's record
+            return;
+        }
         boolean waited = state.histories.awaitsResponses();
-        if (!state.histories.haltIfOutnumbered(from, theirs)) {
+        if (!state.histories.haltIfOutranked(from, theirs)) {
             roles.current().onFoundingState(from, theirs);
             if (waited && !state.histories.awaitsResponses()) {
                 roles.current().onHostsResponded();

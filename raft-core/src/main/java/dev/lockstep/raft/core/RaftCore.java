@@ -3,6 +3,7 @@ package dev.lockstep.raft.core;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.log.CommandTracker;
 import dev.lockstep.raft.core.progress.PeerReport;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.role.Leader;
@@ -69,15 +70,36 @@ public final class RaftCore {
             RaftOptions options,
             long seed,
             long nowNanos) {
-        this(recovered, initialNodes, others, FounderSource.CONFIGURED, options, seed, nowNanos);
+        this(
+                recovered,
+                initialNodes,
+                others,
+                FounderSource.CONFIGURED,
+                assumedCommands(recovered),
+                options,
+                seed,
+                nowNanos);
     }
 
-    /** Creates the core of a group whose initial voters may come from the host's other groups. */
+    private static CommandTracker assumedCommands(RecoveredReplica recovered) {
+        CommandTracker commands = new CommandTracker(null);
+        if (recovered.lastIndex() > 0 && !recovered.id().isWitness()) {
+            commands.markSeen();
+        }
+        return commands;
+    }
+
+    /**
+     * Creates the core of a group whose initial voters may come from the host's other groups.
+     *
+     * @param commands has inspected the stored snapshot and log
+     */
     public RaftCore(
             RecoveredReplica recovered,
             List<NodeId> initialNodes,
             List<NodeId> others,
             FounderSource founders,
+            CommandTracker commands,
             RaftOptions options,
             long seed,
             long nowNanos) {
@@ -90,7 +112,8 @@ public final class RaftCore {
                                 others,
                                 recovered.founding(),
                                 recovered.beganAnew() == null,
-                                founders));
+                                founders),
+                        commands);
         state = roles.state();
         messages = new MessageDispatcher(state, roles);
         storage = new StorageDispatcher(state, roles);
@@ -204,6 +227,8 @@ public final class RaftCore {
             roles.current().onNotListening(closed.peer());
         } else if (event instanceof Event.ClusterVoters cluster) {
             roles.current().onClusterVoters(cluster.voters());
+        } else if (event instanceof Event.FindUnopened find) {
+            state.unopened.query(find.clusterVoters(), find.connected());
         } else if (event instanceof Event.Suspected suspected) {
             roles.current().onSuspected(suspected.host());
         } else if (event instanceof Event.Hashed hashed) {
@@ -425,6 +450,11 @@ public final class RaftCore {
     /** Returns whether the group is known to be new, and waits for other hosts to open it. */
     public boolean isPending() {
         return roles.current().isPending();
+    }
+
+    /** Returns whether a voter's host has responded that it has yet to open the existing group. */
+    public boolean hasUnopenedVoters() {
+        return state.unopened.exist();
     }
 
     /** Returns the nodes that bootstrap is waiting for; empty once it is complete. */

@@ -14,21 +14,63 @@ import org.jspecify.annotations.Nullable;
  * @param answer whether this message is a reply, which needs no reply itself
  * @param serving the nodes of the sender's current members if it knows a leader, otherwise empty.
  *     It is {@code null} unless the record is complete, and from versions that lack the field
+ * @param commands what the sender knows of application commands in its history
+ * @param topic what the message is about, beyond the sender's state
  */
 public record FoundingState(
         List<NodeId> initialNodes,
         @Nullable Founding founding,
         boolean answer,
-        @Nullable List<NodeId> serving)
+        @Nullable List<NodeId> serving,
+        Commands commands,
+        Topic topic)
         implements Message {
+    /** Says whether a history has application commands. */
+    public enum Commands {
+        /** The sender has no complete record, or its version lacks the field. */
+        UNREPORTED,
+        /** The sender is a voter with a full log, and has none. */
+        NONE,
+        /** The sender knows of none, but is a witness or may have yet to receive the log. */
+        POSSIBLE,
+        /** The history has some. */
+        SOME
+    }
+
+    /** The purpose of a message. Earlier versions take every message for {@link #RECORD}. */
+    public enum Topic {
+        /** Only the sender's state. */
+        RECORD,
+        /** Tells a member that the sender has met another history, which may have commands. */
+        RIVAL,
+        /**
+         * Asks whether the group is open on a host. Only a response that it is not repeats this.
+         */
+        UNOPENED
+    }
+
     public FoundingState {
         initialNodes = initialNodes.stream().sorted().toList();
         serving = serving == null ? null : List.copyOf(serving);
     }
 
+    /** Creates a message that does not say whether the sender's history has commands. */
+    public FoundingState(
+            List<NodeId> initialNodes,
+            @Nullable Founding founding,
+            boolean answer,
+            @Nullable List<NodeId> serving) {
+        this(initialNodes, founding, answer, serving, Commands.UNREPORTED, Topic.RECORD);
+    }
+
     /** Creates a message that does not say whether the sender's group is serving. */
     public FoundingState(List<NodeId> initialNodes, @Nullable Founding founding, boolean answer) {
         this(initialNodes, founding, answer, null);
+    }
+
+    /** Returns a copy with another topic. */
+    public FoundingState with(Topic other) {
+        return new FoundingState(initialNodes, founding, answer, serving, commands, other);
     }
 
     @Override

@@ -10,13 +10,16 @@ package dev.lockstep.raft.model;
  * @param timestampMillis an upper bound on the timestamps of all entries up to {@code position}
  * @param byReference whether the application state is omitted because the state machine's own store
  *     holds it durably, at {@code position} or later
+ * @param withoutCommands whether the entries up to {@code position} are known to include no
+ *     application command
  */
 public record SnapshotMeta(
         LogPosition position,
         long configurationIndex,
         Membership membership,
         long timestampMillis,
-        boolean byReference) {
+        boolean byReference,
+        boolean withoutCommands) {
     public SnapshotMeta {
         if (position.index() < 1
                 || configurationIndex < 0
@@ -34,6 +37,16 @@ public record SnapshotMeta(
      */
     public SnapshotMeta ofTheLog() {
         return new SnapshotMeta(position, configurationIndex, membership, timestampMillis);
+    }
+
+    /** Creates metadata for a snapshot that may cover application commands. */
+    public SnapshotMeta(
+            LogPosition position,
+            long configurationIndex,
+            Membership membership,
+            long timestampMillis,
+            boolean byReference) {
+        this(position, configurationIndex, membership, timestampMillis, byReference, false);
     }
 
     /** Creates metadata for a snapshot that contains the application state. */

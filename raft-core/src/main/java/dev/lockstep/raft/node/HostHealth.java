@@ -14,8 +14,9 @@ import java.util.List;
  *     machine; if a shared loop is blocked; if the disk has failed; or while the host is closing
  *     (it stays live so that it can finish). A full disk counts only for a group that lacks entries
  *     because of it, and so cannot serve linearizable reads
- * @param pending the sorted names of the {@linkplain RaftGroup#isPending pending} groups, which do
- *     not count against readiness
+ * @param pending the sorted names of the {@linkplain RaftGroup#isPending pending} groups, and of
+ *     existing groups that wait for other hosts to open them again. They do not count against
+ *     readiness
  */
 public record HostHealth(List<String> notLive, List<String> notReady, List<String> pending) {
     /** The entry in {@link #notReady} of a {@linkplain RaftHost#drain drained} host. */

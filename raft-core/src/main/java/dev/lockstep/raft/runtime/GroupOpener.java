@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.log.CommandTracker;
 import dev.lockstep.raft.core.state.FounderSource;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
@@ -215,17 +216,25 @@ final class GroupOpener {
 
     /** Continues with a recovered replica. Called on the log loop. */
     private void onRecovered(RecoveredReplica replica, Request request) {
+        CommandTracker commands =
+                StoredCommands.find(store, request.group(), replica, request.machine());
         if (request.machine() instanceof DurableStateMachine durable) {
-            request.handle().applyQueue().execute(() -> openState(replica, durable, request));
+            request.handle()
+                    .applyQueue()
+                    .execute(() -> openState(replica, commands, durable, request));
         } else {
-            request.handle().turn().post(() -> start(replica, null, request));
+            request.handle().turn().post(() -> start(replica, commands, null, request));
         }
     }
 
     /**
      * Checks the durable state against the log before the core starts. Runs on the apply thread.
      */
-    private void openState(RecoveredReplica found, DurableStateMachine machine, Request request) {
+    private void openState(
+            RecoveredReplica found,
+            CommandTracker commands,
+            DurableStateMachine machine,
+            Request request) {
         if (request.isClosed()) {
             return;
         }
@@ -234,7 +243,13 @@ final class GroupOpener {
                     new DurableStateOpener(request.group(), found, machine).open();
             request.handle()
                     .turn()
-                    .post(() -> start(found.withOwnState(state.reached()), state, request));
+                    .post(
+                            () ->
+                                    start(
+                                            found.withOwnState(state.reached()),
+                                            commands,
+                                            state,
+                                            request));
         } catch (StorageException e) {
             if (e.fault().code() == Fault.Code.LOG_REVERTED) {
                 // The store is the only evidence, and the log's other groups have none.
@@ -263,7 +278,10 @@ final class GroupOpener {
 
     /** Starts the replica on its core loop, or fails its queued requests. */
     private void start(
-            RecoveredReplica recovered, @Nullable DurableMachineState state, Request request) {
+            RecoveredReplica recovered,
+            CommandTracker commands,
+            @Nullable DurableMachineState state,
+            Request request) {
         // A fault of the directory may have been found since the replica was recovered.
         if (request.isClosed() || haltIfFound(request)) {
             return;
@@ -278,6 +296,7 @@ final class GroupOpener {
                             request.founders(),
                             request.others(),
                             request.source(),
+                            commands,
                             options,
                             request.seed(),
                             clock.nanoTime());

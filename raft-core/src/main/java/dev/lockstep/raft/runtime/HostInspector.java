@@ -108,7 +108,7 @@ public final class HostInspector {
      *
      * @param notLive reasons to restart the process
      * @param notReady reasons to send it no requests
-     * @param pending the names of the new groups that wait for other hosts
+     * @param pending the names of the groups that wait for other hosts
      */
     public record Health(List<String> notLive, List<String> notReady, List<String> pending) {}
 
@@ -151,7 +151,7 @@ public final class HostInspector {
         int more = 0;
         List<String> pending = new ArrayList<>();
         for (GroupHandle group : groups()) {
-            if (group.view().isPending()) {
+            if (group.view().isPending() || group.view().awaitsVoters()) {
                 pending.add(group.group().name());
                 continue;
             }

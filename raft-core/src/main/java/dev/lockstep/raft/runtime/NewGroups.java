@@ -4,6 +4,7 @@ import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tells the replicas that await bootstrap who votes in the host's established groups, and ends
- * their pending state. It polls only while there is such a replica.
+ * their pending state. Replicas that find no leader after opening are told to look for voters that
+ * have not opened the group. It polls only while there is a replica of either kind.
  *
  * <p>{@link #opened} and {@link #closed} are thread-safe. The rest runs on the first core loop.
  */
@@ -56,11 +58,15 @@ final class NewGroups {
         /** When the group was last seen to await bootstrap. */
         long bootstrapNanos;
 
+        /** When the replica last looked for voters that have not opened the group. */
+        long queriedNanos;
+
         volatile @Nullable List<NodeId> told;
 
         Waiting(long nowNanos) {
             openedNanos = nowNanos;
             bootstrapNanos = nowNanos;
+            queriedNanos = nowNanos;
         }
     }
 
@@ -72,7 +78,7 @@ final class NewGroups {
     }
 
     /**
-     * Watches a group until it has been bootstrapped.
+     * Watches a group until it has been bootstrapped and has had a leader.
      *
      * @param isReference whether its voters count as the cluster's
      * @param awaitsVoters whether it cannot bootstrap until it is told the voters
@@ -118,13 +124,30 @@ final class NewGroups {
             group.view().endPending();
             return true;
         }
-        if (group.view().history() != null) {
+        GroupView view = group.view();
+        boolean hasLeader = view.roleView().leader() != null;
+        if (voters != null
+                && !voters.isEmpty()
+                && !hasLeader
+                && !view.isPending()
+                && now - state.queriedNanos >= timeoutNanos) {
+            state.queriedNanos = now;
+            List<NodeId> connected = loop.replicas().connectedPeers();
+            group.turn().post(() -> step(group, new Event.FindUnopened(voters, connected)));
+        }
+        if (view.history() != null) {
+            long graceNanos = GRACE_ELECTION_TIMEOUTS * timeoutNanos;
+            if (now - state.bootstrapNanos > graceNanos) {
+                view.endNew();
+            }
             boolean done =
-                    !group.view().isPending()
-                            || serves(group)
-                            || now - state.bootstrapNanos > GRACE_ELECTION_TIMEOUTS * timeoutNanos;
+                    serves(group)
+                            || view.roleView().role() == Role.HALTED
+                            || (hasLeader
+                                    && !view.isPending()
+                                    && now - state.queriedNanos > graceNanos);
             if (done) {
-                group.view().endPending();
+                view.endPending();
             }
             return done;
         }
@@ -138,13 +161,21 @@ final class NewGroups {
         return false;
     }
 
-    /** Runs on the group's loop. A replica that is still opening is told after a later poll. */
+    /** A replica that is still opening is told after a later poll. */
     private static void tell(GroupHandle group, Waiting state, List<NodeId> voters) {
-        Replica replica = group.coreLoop().replicas().get(group.group().key());
-        if (replica != null && group.lifecycle().rejection() == null) {
-            replica.step(new Event.ClusterVoters(voters));
+        if (step(group, new Event.ClusterVoters(voters))) {
             state.told = voters;
         }
+    }
+
+    /** Runs on the group's loop, and returns whether the replica was open to take the event. */
+    private static boolean step(GroupHandle group, Event event) {
+        Replica replica = group.coreLoop().replicas().get(group.group().key());
+        if (replica == null || group.lifecycle().rejection() != null) {
+            return false;
+        }
+        replica.step(event);
+        return true;
     }
 
     /**

@@ -109,15 +109,24 @@ final class TransportReceiver implements Transport.Receiver {
     /**
      * Responds to a bootstrap probe for a group that is not open, by reporting that this host
      * stores nothing for it. If the host has a stored replica or is an initial voter, the replica
-     * must respond once it is open.
+     * must respond once it is open, unless the probe only asks whether it is.
      */
     private void respondForUnopened(Envelope request, FoundingState probe) {
         HostIdentity self = store.identity();
-        if (!probe.answer()
-                && !probe.initialNodes().contains(self.node())
-                && !store.holds(request.group())) {
+        boolean isStored = store.holds(request.group());
+        boolean asksIfOpen = probe.topic() == FoundingState.Topic.UNOPENED;
+        boolean responds =
+                asksIfOpen
+                        ? isStored || probe.founding() != null // else the group may be new
+                        : !isStored && !probe.initialNodes().contains(self.node());
+        if (!probe.answer() && responds) {
             ReplicaId sender = new ReplicaId(self.node(), self.incarnation());
-            FoundingState nothing = new FoundingState(List.of(), null, true);
+            FoundingState nothing =
+                    new FoundingState(List.of(), null, true)
+                            .with(
+                                    asksIfOpen
+                                            ? FoundingState.Topic.UNOPENED
+                                            : FoundingState.Topic.RECORD);
             loops.first()
                     .post(
                             () ->

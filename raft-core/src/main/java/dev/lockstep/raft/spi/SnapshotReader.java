@@ -114,7 +114,8 @@ public final class SnapshotReader {
                             configurationIndex,
                             MembershipFormat.decode(Payload.wrap(membership)),
                             timestampMillis,
-                            byReference == 1);
+                            byReference == 1,
+                            bytes.remaining() > Integer.BYTES && bytes.get() == 1);
         } catch (BufferUnderflowException
                 | IllegalArgumentException
                 | NegativeArraySizeException e) {

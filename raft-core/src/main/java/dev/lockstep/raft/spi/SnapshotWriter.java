@@ -47,13 +47,18 @@ public final class SnapshotWriter {
         this.meta = meta;
         byte[] name = group.name().getBytes(StandardCharsets.US_ASCII);
         Payload membership = MembershipFormat.encode(meta.membership());
-        ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES + name.length + membership.size());
+        int flagBytes = meta.withoutCommands() ? 1 : 0;
+        ByteBuffer head =
+                ByteBuffer.allocate(HEAD_BYTES + name.length + membership.size() + flagBytes);
         head.putLong(MAGIC).putInt(VERSION).putInt(0);
         head.putLong(meta.position().term()).putLong(meta.position().index());
         head.putLong(meta.configurationIndex()).putLong(meta.timestampMillis());
         head.put((byte) (meta.byReference() ? 1 : 0));
         head.put((byte) name.length).put(name).putInt(membership.size());
         membership.writeTo(head);
+        if (meta.withoutCommands()) {
+            head.put((byte) 1); // earlier versions ignore the rest of the header
+        }
         head.putInt(HEAD_SIZE_AT, head.capacity());
         part.update(head.array(), 0, head.position());
         head.putInt((int) part.getValue());

@@ -84,6 +84,22 @@ public interface StateMachine {
     }
 
     /**
+     * Returns whether a command is upkeep that the application proposes by itself and that stores
+     * nothing worth keeping, such as a clock tick. A group that has had only such commands counts
+     * as empty: if it meets another group of its name that has data, it halts and the other
+     * continues. The default is false. A wrapper around another state machine should forward this
+     * method.
+     *
+     * <p>It is called only until the group has had another command. <b>It runs on any thread, so it
+     * must not use the state.</b> It must be fast and must not block. An exception counts as false.
+     *
+     * @param command the payload that {@link #apply} would receive
+     */
+    default boolean isUpkeep(Payload command) {
+        return false;
+    }
+
+    /**
      * Returns the limits that this machine enforces on its own state, by name, for the host's
      * status and metrics. The default is none. A wrapper around another state machine should
      * forward this method. <b>It runs on any thread, so it must be thread-safe and not block.</b>

@@ -193,7 +193,12 @@ class BootstrapStepsTest {
                 new Event.Received(
                         id(4),
                         new FoundingState(
-                                List.of(), incomplete(id(4)).completed(), true, List.of())));
+                                List.of(),
+                                incomplete(id(4)).completed(),
+                                true,
+                                List.of(),
+                                FoundingState.Commands.NONE,
+                                FoundingState.Topic.RECORD)));
         assertThat(
                         member.core.state.nonMembers.on(
                                 id(4).node(), member.core.state.configurations.membership()))

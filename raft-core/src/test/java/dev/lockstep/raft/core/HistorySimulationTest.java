@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.HistoryWorld.Host;
 import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.FoundingState.Commands;
+import dev.lockstep.raft.message.FoundingState.Topic;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Fault;
@@ -191,6 +193,83 @@ class HistorySimulationTest {
         // Once the other group has grown, it is no longer a single stray host.
         member.receive(id(4, 2), new FoundingState(List.of(), founding(2, 3), true));
         assertThat(member.core.role()).isEqualTo(Role.HALTED);
+    }
+
+    // ---- a history without commands ----
+
+    private static Host startWithData(HistoryWorld world, int node) {
+        return world.start(
+                id(node, 2), new SimDisk(founding(2, node), new HardState(7, null), List.of(DATA)));
+    }
+
+    @Test
+    void emptyHistoryYieldsToASmallerOneWhicheverStartsFirst() {
+        for (int headStart : new int[] {-300, -1, 0, 1, 300}) {
+            eachSeed(
+                    4,
+                    world -> {
+                        Host real = headStart > 0 ? startWithData(world, 4) : null;
+                        world.run(Math.max(0, headStart));
+                        List<Host> empty = startAll(world, 1, 1, 2, 3);
+                        world.run(Math.max(0, -headStart));
+                        real = real == null ? startWithData(world, 4) : real;
+                        world.settle();
+                        assertServes(world, List.of(real));
+                        empty.forEach(host -> assertHalted(host, "has no application commands"));
+                    });
+        }
+    }
+
+    @Test
+    void writeThatRacesWithTheMeetingLeavesOneLeaderAndIsNotCalledEmpty() {
+        for (int delay = 0; delay < 4; delay++) {
+            int ticks = delay;
+            eachSeed(
+                    4,
+                    world -> {
+                        startAll(world, 1, 1, 2, 3);
+                        world.run(400);
+                        Host leader = world.leaders().get(0);
+                        startWithData(world, 4);
+                        world.run(ticks);
+                        leader.propose(Payload.of("racing"));
+                        world.settle();
+                        assertThat(world.leaders().size()).isLessThan(2);
+                        for (Host host : world.running()) {
+                            Fault fault = host.core().fault();
+                            if (fault != null && fault.message().contains("no application")) {
+                                assertThat(host.disk.durableEntries())
+                                        .noneMatch(entry -> entry.kind() == EntryKind.COMMAND);
+                            }
+                        }
+                    });
+        }
+    }
+
+    private static FoundingState report(Founding founding, Commands commands, int... serving) {
+        List<NodeId> nodes = Arrays.stream(serving).mapToObj(each -> id(each, 0).node()).toList();
+        return new FoundingState(List.of(), founding, true, nodes, commands, Topic.RECORD);
+    }
+
+    @Test
+    void emptyHistoryYieldsToAReplicaThatCannotTellOrDoesNotReport() {
+        for (Commands commands : List.of(Commands.POSSIBLE, Commands.UNREPORTED)) {
+            CoreProbe member = CoreProbe.recover(id(1, 1), disk(founding(1, 1, 2, 3)), List.of());
+            member.receive(id(4, 2), report(founding(2, 4), commands, 4));
+            assertThat(member.core.role()).isEqualTo(Role.HALTED);
+        }
+    }
+
+    @Test
+    void historyWithCommandsYieldsOnlyToALargerOneThatWouldContinue() {
+        for (Commands commands : Commands.values()) {
+            SimDisk disk = new SimDisk(founding(2, 4), new HardState(7, null), List.of(DATA));
+            CoreProbe real = CoreProbe.recover(id(4, 2), disk, List.of());
+            real.receive(id(1, 1), report(founding(1, 1, 2, 3), commands, 1, 2, 3));
+            assertThat(real.core.role() == Role.HALTED)
+                    .as("halts for %s", commands)
+                    .isEqualTo(commands == Commands.SOME || commands == Commands.UNREPORTED);
+        }
     }
 
     // ---- a restore on three voters ----

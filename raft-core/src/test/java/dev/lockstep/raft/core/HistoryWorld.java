@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
@@ -51,6 +54,10 @@ final class HistoryWorld {
 
         RaftCore core() {
             return core;
+        }
+
+        void propose(Payload command) {
+            step(new Event.Propose(Ticket.IN_ORDER, EntryKind.COMMAND, command));
         }
 
         private void step(Event event) {

@@ -104,6 +104,16 @@ public final class CoordinationMachine implements PublishingStateMachine, KeepAl
         };
     }
 
+    /** A lease holds nothing until another command attaches something to it. */
+    @Override
+    public boolean isUpkeep(Payload proposal) {
+        Payload command = LeaseOwners.unwrap(proposal);
+        int structure = command.byteAt(0);
+        return structure == Wire.LEASES
+                || structure == Quota.ID
+                || (structure == MapFormat.ID && command.byteAt(1) == MapFormat.EXPIRE);
+    }
+
     /** Halts on a command that it cannot decode, because a newer replica may have applied it. */
     @Override
     public Payload apply(Command command, EventSink events) {

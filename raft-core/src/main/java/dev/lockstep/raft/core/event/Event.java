@@ -64,6 +64,14 @@ public sealed interface Event {
     record ClusterVoters(List<NodeId> voters) implements Event {}
 
     /**
+     * The group has had no leader for another election timeout, although the host serves others.
+     *
+     * @param clusterVoters the voters of those groups
+     * @param connected the connected hosts
+     */
+    record FindUnopened(List<NodeId> clusterVoters, List<NodeId> connected) implements Event {}
+
+    /**
      * The host is silent, has restarted or reports that it does not lead this group. A quiescent
      * follower of that host wakes.
      */

@@ -35,6 +35,7 @@ public final class LogView {
     private static final int EXTRA_HEAP_BYTES = 32;
 
     private final Configurations configurations;
+    private final CommandTracker commands;
     private LogPosition base;
 
     /** The base last submitted to storage. */
@@ -69,6 +70,12 @@ public final class LogView {
     private long newestTimestampMillis;
 
     public LogView(RecoveredReplica recovered, Configurations configurations) {
+        this(recovered, configurations, new CommandTracker(null));
+    }
+
+    public LogView(
+            RecoveredReplica recovered, Configurations configurations, CommandTracker commands) {
+        this.commands = commands;
         this.configurations = configurations;
         base = recovered.base();
         diskBase = base;
@@ -83,6 +90,10 @@ public final class LogView {
         cacheFrom = lastIndex + 1;
         persistFrom = lastIndex + 1;
         newestTimestampMillis = recovered.lastTimestampMillis();
+    }
+
+    public CommandTracker commands() {
+        return commands;
     }
 
     public LogPosition base() {
@@ -158,6 +169,7 @@ public final class LogView {
         bytesUpTo[slot(lastIndex)] =
                 entry.weightBytes() + (lastIndex > cacheFrom ? bytesUpTo[slot(lastIndex - 1)] : 0);
         cacheBytes += entry.weightBytes();
+        commands.inspect(entry);
         if (entry.kind() == EntryKind.CONFIGURATION) {
             configurations.appended(entry);
         }
@@ -460,7 +472,7 @@ public final class LogView {
 
     /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
     public void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(set, this, base, runIndex, runTerm, bytesUpTo);
+        Collections.addAll(set, this, commands, base, runIndex, runTerm, bytesUpTo);
     }
 
     /** Reads the array of cached entries, and returns a meaningless value. */

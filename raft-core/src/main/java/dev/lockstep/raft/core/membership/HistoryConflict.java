@@ -1,6 +1,7 @@
 package dev.lockstep.raft.core.membership;
 
 import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.FoundingState.Commands;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.Membership;
@@ -14,14 +15,20 @@ import java.util.TreeSet;
 /**
  * The connected replicas that have another history of the group, and the rule for who continues.
  *
- * <p>A replica continues only if its own side has more hosts than the other side. The other side
+ * <p>A history without application commands yields to one that has or may have them, which erases
+ * nothing of value. A replica that cannot tell assumes that its own history has some, and the other
+ * side waits for a replica that can. A version that does not report commands does not yield for
+ * lack of them, so its history counts as having some.
+ *
+ * <p>Otherwise a replica continues only if its side has more hosts than the other. The other side
  * consists of the hosts that reported another history, and their members if they have a leader. A
  * node that both sides list as a member counts for neither until it reports. Each replica's own
  * side is therefore a subset of what its opponent counts against itself, so of two replicas that
  * have leaders at most one continues. A leftover host without a leader counts only itself.
  */
 final class HistoryConflict {
-    private record Report(ReplicaId from, Founding founding, FoundingState state) {}
+    private record Report(
+            ReplicaId from, Founding founding, FoundingState state, Commands commands) {}
 
     private final ReplicaId self;
     private final TreeMap<NodeId, Report> reports = new TreeMap<>();
@@ -31,7 +38,14 @@ final class HistoryConflict {
     }
 
     void heard(ReplicaId from, FoundingState state) {
-        reports.put(from.node(), new Report(from, Objects.requireNonNull(state.founding()), state));
+        Founding founding = Objects.requireNonNull(state.founding());
+        Report last = reports.get(from.node());
+        // Messages can overtake each other, and a history never loses its commands.
+        boolean hadSome =
+                last != null && last.from().equals(from) && last.commands() == Commands.SOME;
+        reports.put(
+                from.node(),
+                new Report(from, founding, state, hadSome ? Commands.SOME : state.commands()));
     }
 
     /** Forgets a node's report, and returns whether none is left. */
@@ -49,12 +63,32 @@ final class HistoryConflict {
         return reports.values().stream().map(Report::from).toList();
     }
 
-    boolean mustHalt(Founding held, Membership membership) {
+    /** Versions that do not report their members either are only counted. */
+    boolean mayHaveCommands() {
+        return reports.values().stream()
+                .anyMatch(
+                        each -> each.state().serving() != null && each.commands() != Commands.NONE);
+    }
+
+    private boolean countsAsHavingCommands(Founding history) {
+        return reports.values().stream()
+                .filter(report -> report.founding().sameAs(history))
+                .map(Report::commands)
+                .anyMatch(commands -> commands == Commands.SOME || commands == Commands.UNREPORTED);
+    }
+
+    boolean mustHalt(Founding held, Membership membership, Commands own) {
+        if (own == Commands.NONE && mayHaveCommands()) {
+            return true;
+        }
         TreeSet<NodeId> ours = new TreeSet<>();
         membership.replicas().forEach(member -> ours.add(member.node()));
         TreeSet<NodeId> theirs = new TreeSet<>();
         TreeSet<NodeId> claimed = new TreeSet<>();
         for (Report report : reports.values()) {
+            if (own != Commands.NONE && !countsAsHavingCommands(report.founding())) {
+                continue;
+            }
             List<NodeId> serving = report.state().serving();
             if (serving != null) {
                 claimed.addAll(serving);
@@ -102,11 +136,14 @@ final class HistoryConflict {
                 > initial.voters().size();
     }
 
-    Fault fault(Founding held) {
+    Fault fault(Founding held, Commands own) {
         List<String> others =
                 reports.values().stream()
                         .map(report -> report.from() + " has " + describe(report.founding()))
                         .toList();
+        if (own == Commands.NONE && mayHaveCommands()) {
+            return emptyFault(self, String.join("; ", others));
+        }
         return new Fault(
                 Fault.Code.FOUNDING_MISMATCH,
                 self
@@ -121,6 +158,19 @@ final class HistoryConflict {
                         + " through a membership change. On the hosts that you keep, run"
                         + " 'lockstep storage clear-fault'. To restore one backup on several nodes, use 'lockstep storage"
                         + " restore --voters'.");
+    }
+
+    static Fault emptyFault(ReplicaId self, String evidence) {
+        return new Fault(
+                Fault.Code.FOUNDING_MISMATCH,
+                self
+                        + " has no application commands, and another group of the same name has or"
+                        + " may have some: "
+                        + evidence
+                        + ". This replica has stopped so that it does not serve an empty state;"
+                        + " nothing was erased. Stop this host and move its directory aside. Start"
+                        + " it with an empty one and with the other group's hosts among its peers,"
+                        + " and add it through a membership change.");
     }
 
     private static String describe(Founding founding) {

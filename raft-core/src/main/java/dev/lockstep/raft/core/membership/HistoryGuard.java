@@ -1,5 +1,6 @@
 package dev.lockstep.raft.core.membership;
 
+import dev.lockstep.raft.core.log.CommandTracker;
 import dev.lockstep.raft.core.log.Configurations;
 import dev.lockstep.raft.core.state.BootstrapState;
 import dev.lockstep.raft.core.state.Environment;
@@ -8,6 +9,8 @@ import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.RoleTransitions;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.FoundingState.Commands;
+import dev.lockstep.raft.message.FoundingState.Topic;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.InstallPosition;
 import dev.lockstep.raft.message.InstallSnapshot;
@@ -40,6 +43,7 @@ public final class HistoryGuard {
     private final Outbox outbox;
     private final KnownLeader knownLeader;
     private final Configurations configurations;
+    private final CommandTracker commands;
     private final NonMembers nonMembers;
     private final RoleTransitions transitions;
 
@@ -52,12 +56,15 @@ public final class HistoryGuard {
     /** The configuration counter as last told to the other history, or -1 without a leader. */
     private long announced;
 
+    private Commands announcedCommands = Commands.NONE;
+
     public HistoryGuard(
             Environment env,
             BootstrapState bootstrap,
             Outbox outbox,
             KnownLeader knownLeader,
             Configurations configurations,
+            CommandTracker commands,
             NonMembers nonMembers,
             RoleTransitions transitions) {
         this.env = env;
@@ -65,6 +72,7 @@ public final class HistoryGuard {
         this.outbox = outbox;
         this.knownLeader = knownLeader;
         this.configurations = configurations;
+        this.commands = commands;
         this.nonMembers = nonMembers;
         this.transitions = transitions;
     }
@@ -147,9 +155,20 @@ public final class HistoryGuard {
 
     /** Returns this replica's bootstrap state, with its members if the group has a leader. */
     public FoundingState state(boolean isResponse) {
-        return bootstrap.isComplete() && knownLeader.replica() != null
-                ? bootstrap.state(isResponse, members())
-                : bootstrap.state(isResponse);
+        if (!bootstrap.isComplete()) {
+            return bootstrap.state(isResponse);
+        }
+        List<NodeId> serving = knownLeader.replica() != null ? members() : List.of();
+        return bootstrap.state(isResponse, serving, knownCommands());
+    }
+
+    private Commands knownCommands() {
+        if (commands.hasSeen()) {
+            return Commands.SOME;
+        }
+        return !env.self().isWitness() && configurations.membership().isVoter(env.self())
+                ? Commands.NONE
+                : Commands.POSSIBLE;
     }
 
     private List<NodeId> members() {
@@ -157,17 +176,20 @@ public final class HistoryGuard {
     }
 
     /** Compares the sender's history with this one, and returns whether this replica halted. */
-    public boolean haltIfOutnumbered(ReplicaId from, FoundingState theirs) {
+    public boolean haltIfOutranked(ReplicaId from, FoundingState theirs) {
         if (awaitedHosts != null && awaitedHosts.remove(from.node()) && awaitedHosts.isEmpty()) {
             awaitedHosts = null;
         }
         if (!bootstrap.isComplete() || !bootstrap.conflictsWith(theirs.founding())) {
             forget(from.node());
-            return false;
+            return bootstrap.isComplete()
+                    && bootstrap.agreesWith(theirs.founding())
+                    && haltIfMemberMetRival(from, theirs);
         }
         if (conflict == null) {
             conflict = new HistoryConflict(env.self());
             announced = announcement();
+            announcedCommands = knownCommands();
         }
         boolean isNew = !conflict.includes(from);
         conflict.heard(from, theirs);
@@ -180,14 +202,27 @@ public final class HistoryGuard {
         return false;
     }
 
-    /** Tells the other history when this one gains or loses its leader, or changes its members. */
+    private boolean haltIfMemberMetRival(ReplicaId from, FoundingState theirs) {
+        if (theirs.commands() == Commands.SOME) {
+            commands.markSeen();
+        }
+        if (theirs.topic() != Topic.RIVAL || knownCommands() != Commands.NONE) {
+            return false;
+        }
+        transitions.halt(HistoryConflict.emptyFault(env.self(), from + " met another history"));
+        return true;
+    }
+
+    /** Tells the other history of changes to this one's leader, members and commands. */
     public void review() {
         if (awaitedHosts != null && knownLeader.replica() != null) {
             awaitedHosts.forEach(this::ask); // a full queue may have dropped the first query
             awaitedHosts = null;
         }
-        if (conflict != null && announced != announcement()) {
+        if (conflict != null
+                && (announced != announcement() || announcedCommands != knownCommands())) {
             announced = announcement();
+            announcedCommands = knownCommands();
             if (!decide(conflict)) {
                 conflict.replicas().forEach(other -> outbox.sendDurably(other, state(true)));
             }
@@ -200,12 +235,37 @@ public final class HistoryGuard {
 
     private boolean decide(HistoryConflict known) {
         Founding held = bootstrap.held();
-        if (held == null || !known.mustHalt(held, configurations.membership())) {
+        if (held == null) {
             return false;
         }
-        transitions.halt(known.fault(held));
-        known.replicas().forEach(other -> outbox.sendAfterHalt(other, bootstrap.state(true)));
-        return true;
+        Commands own = knownCommands();
+        boolean halts = known.mustHalt(held, configurations.membership(), own);
+        if (halts) {
+            transitions.halt(known.fault(held, own));
+            known.replicas().forEach(other -> outbox.sendAfterHalt(other, state(true)));
+        }
+        if (own != Commands.SOME && known.mayHaveCommands()) {
+            tellMembers(halts);
+        }
+        return halts;
+    }
+
+    /**
+     * The other history may reach only this host. Members without commands halt, and the others
+     * respond that there are some.
+     */
+    private void tellMembers(boolean hasHalted) {
+        FoundingState news = state(false).with(Topic.RIVAL);
+        for (ReplicaId member : configurations.membership().replicas()) {
+            if (member.equals(env.self())) {
+                continue;
+            }
+            if (hasHalted) {
+                outbox.sendAfterHalt(member, news);
+            } else {
+                outbox.sendDurably(member, news);
+            }
+        }
     }
 
     /**
@@ -213,7 +273,7 @@ public final class HistoryGuard {
      */
     public void respondAfterHalt(ReplicaId from, FoundingState theirs) {
         if (!theirs.answer() && bootstrap.conflictsWith(theirs.founding())) {
-            outbox.sendAfterHalt(from, bootstrap.state(true));
+            outbox.sendAfterHalt(from, state(true));
         }
     }
 

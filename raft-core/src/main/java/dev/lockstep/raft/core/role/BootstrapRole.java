@@ -442,7 +442,7 @@ public final class BootstrapRole extends RoleState {
         if (!node.equals(state.env.self().node())) {
             // The peer's incarnation may still be unknown; messages are routed by node.
             ReplicaId peer = newcomers.getOrDefault(node, Outbox.anyOn(node));
-            state.outbox.sendDurably(peer, state.bootstrap.state(false));
+            state.outbox.sendDurably(peer, state.histories.state(false));
         }
     }
 

@@ -2,6 +2,7 @@ package dev.lockstep.raft.core.role;
 
 import dev.lockstep.raft.core.divergence.DivergenceGuard;
 import dev.lockstep.raft.core.election.VoteHandler;
+import dev.lockstep.raft.core.log.CommandTracker;
 import dev.lockstep.raft.core.log.CommitQueue;
 import dev.lockstep.raft.core.log.Compaction;
 import dev.lockstep.raft.core.log.Configurations;
@@ -13,6 +14,7 @@ import dev.lockstep.raft.core.log.PersistBuilder;
 import dev.lockstep.raft.core.membership.HistoryGuard;
 import dev.lockstep.raft.core.membership.MembershipNotifier;
 import dev.lockstep.raft.core.membership.NonMembers;
+import dev.lockstep.raft.core.membership.UnopenedVoters;
 import dev.lockstep.raft.core.read.LeasePromise;
 import dev.lockstep.raft.core.replication.LogRepair;
 import dev.lockstep.raft.core.snapshot.SnapshotCatalog;
@@ -58,6 +60,7 @@ public final class RaftState {
     public final NonMembers nonMembers;
     public final MembershipNotifier notifier;
     public final HistoryGuard histories;
+    public final UnopenedVoters unopened;
     private final Compaction compaction;
     private final RoleTransitions transitions;
     private final SnapshotRole role;
@@ -71,6 +74,7 @@ public final class RaftState {
             Environment env,
             RecoveredReplica recovered,
             BootstrapState bootstrap,
+            CommandTracker commands,
             RoleTransitions transitions,
             SnapshotRole role) {
         SnapshotMeta snapshot = recovered.snapshot();
@@ -84,7 +88,7 @@ public final class RaftState {
         health = new Health(env);
         knownLeader = new KnownLeader(env, terms, transitions);
         configurations = Configurations.of(recovered);
-        log = new LogView(recovered, configurations);
+        log = new LogView(recovered, configurations, commands);
         disk = new DurabilityTracker(terms, log);
         corrupt = new CorruptEntries(log, recovered);
         compaction = new Compaction(snapshotIndex, env.options().keptLogBytes());
@@ -121,8 +125,10 @@ public final class RaftState {
                         outbox,
                         knownLeader,
                         configurations,
+                        commands,
                         nonMembers,
                         transitions);
+        unopened = new UnopenedVoters(env, bootstrap, outbox, configurations, histories);
         if (corrupt.exist()) {
             repair = newRepair();
         }

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.core.role;
 
 import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.log.CommandTracker;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.snapshot.SnapshotRole;
 import dev.lockstep.raft.core.state.BootstrapState;
@@ -27,8 +28,12 @@ public final class RoleManager implements RoleTransitions, SnapshotRole {
     private Role role;
 
     /** Creates the shared state and the first role, which the caller then announces and enters. */
-    public RoleManager(Environment env, RecoveredReplica recovered, BootstrapState bootstrap) {
-        state = new RaftState(env, recovered, bootstrap, this, this);
+    public RoleManager(
+            Environment env,
+            RecoveredReplica recovered,
+            BootstrapState bootstrap,
+            CommandTracker commands) {
+        state = new RaftState(env, recovered, bootstrap, commands, this, this);
         Founding held = bootstrap.held();
         if (held != null && held.isProvisional()) {
             current = new RestoreRole(state, this, held);

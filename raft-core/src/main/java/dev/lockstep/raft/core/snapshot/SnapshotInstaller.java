@@ -66,6 +66,9 @@ public final class SnapshotInstaller {
         compaction.restartAt(position.index());
         snapshots.add(meta);
         if (!env.self().isWitness()) {
+            if (!meta.withoutCommands()) {
+                log.commands().markSeen();
+            }
             outbox.request(new SnapshotTask.Restore(meta));
         }
         role.onSnapshotInstalled(position.index());

@@ -140,7 +140,8 @@ public final class SnapshotTaker {
                                 configuration.index(),
                                 configuration.membership(),
                                 log.newestTimestampMillis(),
-                                env.durableState() != null && !withState)));
+                                env.durableState() != null && !withState,
+                                !env.self().isWitness() && !log.commands().hasSeen())));
     }
 
     /** After a restart, a durable state is ahead of the dispatched index at first. */

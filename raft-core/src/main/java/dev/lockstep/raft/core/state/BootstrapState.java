@@ -118,17 +118,20 @@ public final class BootstrapState {
     }
 
     public FoundingState state(boolean isResponse) {
-        return state(isResponse, List.of());
+        return state(isResponse, List.of(), FoundingState.Commands.POSSIBLE);
     }
 
     /** Returns the state to send, with the members of a group that has a leader. */
-    public FoundingState state(boolean isResponse, List<NodeId> serving) {
+    public FoundingState state(
+            boolean isResponse, List<NodeId> serving, FoundingState.Commands commands) {
         // An empty list makes this a plain query: the sender is not taken for an initial voter.
         return new FoundingState(
                 mayBootstrap() ? initialNodes : List.of(),
                 held,
                 isResponse,
-                isComplete() ? serving : null);
+                isComplete() ? serving : null,
+                isComplete() ? commands : FoundingState.Commands.UNREPORTED,
+                FoundingState.Topic.RECORD);
     }
 
     /** Makes the next drain persist the record again, if there is one. */

@@ -24,6 +24,8 @@ public final class GroupView {
     private volatile @Nullable Configuration configuration;
     private volatile @Nullable UUID history;
     private volatile boolean pending;
+    private volatile boolean mayAwaitVoters = true;
+    private volatile boolean hasUnopenedVoters;
     private volatile long lastIndex;
     private volatile long commitIndex;
     private volatile long appliedIndex;
@@ -62,9 +64,28 @@ public final class GroupView {
         return pending && (fault == null || fault.code() == Fault.Code.FOUNDING_WAITS);
     }
 
-    /** Ends the pending state, which outlasts bootstrap. Thread-safe once there is a history. */
+    /**
+     * Returns whether the group exists, but has not served here since it was opened because other
+     * hosts have yet to open it. A replaced host cannot be added to the group until they do.
+     */
+    public boolean awaitsVoters() {
+        Fault fault = roleView.fault();
+        return mayAwaitVoters
+                && hasUnopenedVoters
+                && (fault == null
+                        || fault.code() == Fault.Code.FOUNDING_WAITS
+                        || fault.code() == Fault.Code.AMNESIA);
+    }
+
+    /** Ends {@link #isPending}, which outlasts bootstrap. Thread-safe once there is a history. */
+    public void endNew() {
+        pending = false;
+    }
+
+    /** Also ends {@link #awaitsVoters} for good. */
     public void endPending() {
         pending = false;
+        mayAwaitVoters = false;
     }
 
     public long lastIndex() {
@@ -133,6 +154,9 @@ public final class GroupView {
             if (history == null) {
                 pending = core.isPending();
             }
+        }
+        if (mayAwaitVoters) {
+            hasUnopenedVoters = core.hasUnopenedVoters();
         }
         long last = core.lastIndex();
         if (lastIndex != last) {

@@ -96,7 +96,8 @@ final class RecoverCommand {
         terminal.print(
                 "Created %s. The recovery is recorded in its file '%s' and in the "
                         + "log. Start node %s of cluster %s from it, then start the other hosts"
-                        + " from empty directories and add them with 'lockstep members add' or"
+                        + " from empty directories, with this node among their peers,"
+                        + " and add them with 'lockstep members add' or"
                         + " changeMembers.",
                 into, AuditRecord.FILE, identity.node(), cluster);
     }

@@ -143,8 +143,15 @@ final class ReplicaCopier {
                         meta.configurationIndex(),
                         meta.membership(),
                         meta.timestampMillis(),
-                        meta.byReference())
-                : new SnapshotMeta(position, 0, membership, meta.timestampMillis());
+                        meta.byReference(),
+                        meta.withoutCommands())
+                : new SnapshotMeta(
+                        position,
+                        0,
+                        membership,
+                        meta.timestampMillis(),
+                        false,
+                        meta.withoutCommands());
     }
 
     private void snapshot(ReplicaData content, SnapshotMeta meta) throws IOException {

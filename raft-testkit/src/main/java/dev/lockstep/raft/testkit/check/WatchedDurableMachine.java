@@ -89,6 +89,11 @@ final class WatchedDurableMachine implements DurableStateMachine {
     }
 
     @Override
+    public boolean isUpkeep(Payload command) {
+        return watched.isUpkeep(command);
+    }
+
+    @Override
     public boolean isEssential(Payload command) {
         return watched.isEssential(command);
     }

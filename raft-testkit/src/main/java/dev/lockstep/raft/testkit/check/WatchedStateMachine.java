@@ -54,6 +54,11 @@ final class WatchedStateMachine implements StateMachine {
     }
 
     @Override
+    public boolean isUpkeep(Payload command) {
+        return machine.isUpkeep(command);
+    }
+
+    @Override
     public boolean isEssential(Payload command) {
         return machine.isEssential(command);
     }

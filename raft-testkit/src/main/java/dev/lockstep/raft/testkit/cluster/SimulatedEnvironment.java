@@ -57,10 +57,12 @@ final class SimulatedEnvironment implements Environment {
     private static final class Machine {
         final SimulatedDisk disk;
         final MachineClock clock;
+        SafetyChecker safety;
         @Nullable SimulatedProcess process;
         @Nullable RaftHost host;
 
-        Machine(VirtualTime time, NodeId node) {
+        Machine(VirtualTime time, NodeId node, SafetyChecker safety) {
+            this.safety = safety;
             disk = new SimulatedDisk(time, node.value());
             disk.faults().setLatency(DiskLatency.FAST);
             clock = MachineClock.exact(time);
@@ -76,7 +78,7 @@ final class SimulatedEnvironment implements Environment {
         safety = new SafetyChecker(time::fail);
         for (NodeId node : nodes) {
             peers.add(new PeerAddress(node, "simulated", FIRST_PORT + peers.size()));
-            machines.put(node, new Machine(time, node));
+            machines.put(node, new Machine(time, node, safety));
         }
     }
 
@@ -117,15 +119,17 @@ final class SimulatedEnvironment implements Environment {
                                             .filter(peer -> listed.contains(peer.node()))
                                             .toList())
                             .storage(
-                                    safety.watch(
-                                            node,
-                                            FileStorage.on(
-                                                            machine.disk.mount(),
-                                                            time.random()
-                                                                    .fork(
-                                                                            "storage "
-                                                                                    + processCount))
-                                                    .withSegmentBytes(SEGMENT_BYTES)))
+                                    machine(node)
+                                            .safety
+                                            .watch(
+                                                    node,
+                                                    FileStorage.on(
+                                                                    machine.disk.mount(),
+                                                                    time.random()
+                                                                            .fork(
+                                                                                    "storage "
+                                                                                            + processCount))
+                                                            .withSegmentBytes(SEGMENT_BYTES)))
                             .transport(network.transport(node, process, true))
                             .workers(new SimulatedWorkers(process, node, thread))
                             .clock(machine.clock)
@@ -134,13 +138,21 @@ final class SimulatedEnvironment implements Environment {
                             .applyThreads(1)
                             .options(options)
                             .sharedMembership(sharedMembership)
-                            .listener(CompositeListener.of(safety.listener(node), listener))
+                            .listener(
+                                    CompositeListener.of(
+                                            machine(node).safety.listener(node), listener))
                             .start();
             machine.host = host;
             return host;
         } finally {
             thread.leave();
         }
+    }
+
+    /** Checks these nodes apart from the rest, because they will have other histories. */
+    void checkApart(List<NodeId> nodes) {
+        SafetyChecker theirs = new SafetyChecker(time::fail);
+        nodes.forEach(node -> machine(node).safety = theirs);
     }
 
     private Machine machine(NodeId node) {
@@ -185,7 +197,7 @@ final class SimulatedEnvironment implements Environment {
     /** Erases the disk of a stopped node. */
     void wipe(NodeId node) {
         machine(node).disk.wipe();
-        safety.wiped(node);
+        machine(node).safety.wiped(node);
     }
 
     @Override
@@ -247,7 +259,7 @@ final class SimulatedEnvironment implements Environment {
         NodeId node = host.identity().node();
         thread.enter();
         try {
-            return opener.apply(safety.watch(GroupId.of(group), node, machine));
+            return opener.apply(machine(node).safety.watch(GroupId.of(group), node, machine));
         } finally {
             thread.leave();
         }

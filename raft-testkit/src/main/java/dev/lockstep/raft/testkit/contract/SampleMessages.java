@@ -88,6 +88,20 @@ final class SampleMessages {
                 new ReachProbe(Samples.N3, true),
                 new FoundingState(founders, Samples.FOUNDING.completed(), true, List.of()),
                 new FoundingState(
+                        founders,
+                        Samples.FOUNDING.completed(),
+                        false,
+                        List.of(),
+                        FoundingState.Commands.NONE,
+                        FoundingState.Topic.RIVAL),
+                new FoundingState(
+                        founders,
+                        Samples.FOUNDING.completed(),
+                        false,
+                        List.of(),
+                        FoundingState.Commands.SOME,
+                        FoundingState.Topic.UNOPENED),
+                new FoundingState(
                         founders, Samples.FOUNDING.completed(), true, List.of(Samples.N2)),
                 new ForwardProposal(
                         TERM, ID, EntryKind.COMMAND, Samples.payload(60), -ID, INDEX + 1, INDEX),

@@ -64,6 +64,11 @@ final class Instance implements StateMachine {
     }
 
     @Override
+    public boolean isUpkeep(Payload command) {
+        return machine.isUpkeep(command);
+    }
+
+    @Override
     public boolean isEssential(Payload command) {
         return machine.isEssential(command);
     }

@@ -55,6 +55,11 @@ class FlippableMachine implements StateMachine {
     }
 
     @Override
+    public boolean isUpkeep(Payload command) {
+        return machine.isUpkeep(command);
+    }
+
+    @Override
     public boolean isEssential(Payload command) {
         return machine.isEssential(command);
     }

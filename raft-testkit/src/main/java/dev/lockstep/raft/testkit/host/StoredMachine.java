@@ -94,6 +94,11 @@ public final class StoredMachine implements DurableStateMachine {
     }
 
     @Override
+    public boolean isUpkeep(Payload command) {
+        return machine.isUpkeep(command);
+    }
+
+    @Override
     public boolean isEssential(Payload command) {
         return machine.isEssential(command);
     }

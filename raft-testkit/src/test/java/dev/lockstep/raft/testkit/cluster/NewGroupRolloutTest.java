@@ -168,7 +168,7 @@ class NewGroupRolloutTest {
     }
 
     @Test
-    void storedGroupIsNotPendingOnAReplacedHost() throws IOException {
+    void storedGroupIsNotBootstrappedAgainOnAReplacedHost() throws IOException {
         bootstrapThree(1);
         rollOut(NEW);
         assertServedBy(1, 2, 3);
@@ -180,8 +180,79 @@ class NewGroupRolloutTest {
 
         world.join(stock(1).changeMembers(MembershipChange.builder().replace("n3").build()));
         world.join(stock(1).awaitVoter(id(3)));
-        assertNeitherPendingNorReady(3);
+        await("n3 to be ready", () -> isReady(hosts.get(3)));
+        assertThat(orders(3).isPending()).isFalse();
+        deploy(1, NEW);
+        deploy(2, NEW);
+        assertThat(world.join(orders(1).propose(Payload.of(1))).asLong()).isEqualTo(8);
         assertThat(histories).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void releaseIsDeployedAgainAfterARollbackAtAnyPoint(boolean sharedMembership)
+            throws IOException {
+        shared = sharedMembership;
+        for (int upgraded = 1; upgraded <= 3; upgraded++) {
+            for (int first = 0; first < 3; first++) {
+                bootstrapThree(first);
+                for (int node = 1; node <= upgraded; node++) {
+                    deploy(node, NEW);
+                }
+                world.pass(Duration.ofSeconds(1));
+                for (int node = upgraded; node >= 1; node--) {
+                    deploy(node, OLD);
+                }
+                redeployFrom(first);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void releaseIsDeployedAgainAfterARollbackInTheMiddleOfBootstrap(int first) throws IOException {
+        for (int holder = 1; holder <= 3; holder++) {
+            bootstrapThree(holder);
+            deploy(1, NEW);
+            deploy(2, NEW);
+            kill(3);
+            start(3, NEW);
+            RaftGroup watched = orders(holder);
+            await("a record", () -> watched.members() != null);
+            List.of(1, 2, 3).forEach(this::kill);
+            for (int node = 1; node <= 3; node++) {
+                start(node, OLD);
+            }
+            await("the rollback", () -> hosts.values().stream().allMatch(this::isReady));
+            redeployFrom(first);
+        }
+    }
+
+    private void redeployFrom(int first) throws IOException {
+        for (int i = 0; i < 3; i++) {
+            deploy((first + i) % 3 + 1, NEW);
+        }
+        await(
+                "orders to serve",
+                () -> hosts.values().stream().allMatch(host -> host.health().pending().isEmpty()));
+        assertServedBy(1, 2, 3);
+    }
+
+    @Test
+    void existingGroupWaitsForOtherHostsOnlyWhileTheyRespond() throws IOException {
+        bootstrapThree(1);
+        rollOut(NEW);
+        assertServedBy(1, 2, 3);
+        rollOut(OLD);
+        deploy(1, NEW);
+        assertThat(world.waitUntil(() -> !isReady(hosts.get(1)), Duration.ofSeconds(15))).isFalse();
+        assertThat(hosts.get(1).health().pending()).containsExactly("orders");
+        assertThat(orders(1).isPending()).as("a backup would skip it").isFalse();
+        kill(2);
+        kill(3);
+        kill(1);
+        start(1, NEW);
+        assertNeitherPendingNorReady(1);
     }
 
     @Test
@@ -191,9 +262,6 @@ class NewGroupRolloutTest {
         assertServedBy(1, 2, 3);
         deploy(1, OLD);
         deploy(2, OLD);
-        assertNeitherPendingNorReady(3);
-        kill(3);
-        start(3, NEW);
         assertNeitherPendingNorReady(3);
     }
 

@@ -113,6 +113,17 @@ public final class KvStore implements PublishingStateMachine {
         return answer;
     }
 
+    /** The server proposes ticks and the members' memory limit without any client. */
+    @Override
+    public boolean isUpkeep(Payload command) {
+        return !(Request.read(command) instanceof Request.Batch batch)
+                || batch.operations().stream()
+                        .allMatch(
+                                each ->
+                                        each instanceof MemoryLimit.Change limit
+                                                && !limit.isOverride());
+    }
+
     private Payload run(List<Operation> operations) {
         if (version == 1 && operations.stream().anyMatch(operation -> operation.version() > 1)) {
             version = 2;

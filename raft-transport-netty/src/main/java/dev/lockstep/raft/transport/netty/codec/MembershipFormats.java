@@ -6,6 +6,8 @@ import static com.google.protobuf.WireFormat.WIRETYPE_VARINT;
 
 import com.google.protobuf.ByteString;
 import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.FoundingState.Commands;
+import dev.lockstep.raft.message.FoundingState.Topic;
 import dev.lockstep.raft.message.RequestChange;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.Membership;
@@ -23,6 +25,11 @@ import java.util.stream.Collectors;
 
 /** Maps the bootstrap and membership change messages to the generated classes. */
 final class MembershipFormats {
+
+    // In the order of their codes. An unknown code is read as the first.
+    private static final List<Commands> COMMANDS =
+            List.of(Commands.UNREPORTED, Commands.NONE, Commands.POSSIBLE, Commands.SOME);
+    private static final List<Topic> TOPICS = List.of(Topic.RECORD, Topic.RIVAL, Topic.UNOPENED);
 
     private MembershipFormats() {}
 
@@ -65,6 +72,8 @@ final class MembershipFormats {
 
     private static Wire.FoundingState toWire(FoundingState message) {
         var wire = Wire.FoundingState.newBuilder().setAnswer(message.answer());
+        wire.setCommands(COMMANDS.indexOf(message.commands()));
+        wire.setTopic(TOPICS.indexOf(message.topic()));
         message.initialNodes().forEach(node -> wire.addInitialNodes(node.value()));
         List<NodeId> serving = message.serving();
         if (serving != null) {
@@ -90,7 +99,13 @@ final class MembershipFormats {
                 wire.getAnswer(),
                 wire.getReportsServing()
                         ? wire.getServingList().stream().map(NodeId::of).toList()
-                        : null);
+                        : null,
+                byCode(COMMANDS, wire.getCommands()),
+                byCode(TOPICS, wire.getTopic()));
+    }
+
+    private static <T> T byCode(List<T> values, int code) {
+        return values.get(code >= 0 && code < values.size() ? code : 0);
     }
 
     private static Founding fromWire(Wire.Founding wire) {

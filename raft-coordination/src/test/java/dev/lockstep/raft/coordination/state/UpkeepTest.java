@@ -1,0 +1,23 @@
+package dev.lockstep.raft.coordination.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class UpkeepTest {
+    private final CoordinationMachine machine = new CoordinationMachine();
+
+    @Test
+    void quotasLeasesAndExpiryAreUpkeepAndDataIsNot() {
+        assertThat(
+                        List.of(
+                                Quota.set(1 << 20),
+                                LeaseTable.grant(Duration.ofSeconds(5)),
+                                LeaseTable.renew(List.of()),
+                                MapFormat.expire()))
+                .allMatch(machine::isUpkeep);
+        assertThat(machine.isUpkeep(CounterTable.set("orders", 1))).isFalse();
+    }
+}
