@@ -95,6 +95,14 @@ class AuthorizationTest {
     }
 
     @Test
+    void everyAuthorizerChecksTheResponse() throws IOException {
+        Authorizer open = (client, group, operation) -> true;
+        GroupClient group = connect(open, once(Operation.READ, false), appending(""));
+        assertThat(reason(group.read(Payload.EMPTY))).isEqualTo(NotDone.Reason.REFUSED);
+        assertThat(admitted).isTrue();
+    }
+
+    @Test
     void failureOfAQueryIsWithheldToo() throws IOException {
         GroupClient group = connect(once(Operation.READ, false));
         assertThat(failure(group.read(Payload.of(-1L)))).hasMessageContaining("not authorized");
