@@ -11,11 +11,13 @@ import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.storage.io.FileSystemDisk;
 import dev.lockstep.raft.storage.meta.DirectoryMark;
+import dev.lockstep.raft.storage.meta.UnfinishedMove;
 import dev.lockstep.raft.storage.meta.VolumeOwner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
@@ -150,6 +152,21 @@ class VolumeOwnershipTest {
         Files.delete(volume.resolve("owner"));
         assertHasState(data, volume);
         assertRefused(copy(data, "copy"));
+    }
+
+    @Test
+    void moveOnlyReadsAVolumeOfRelease03() throws IOException {
+        Files.delete(volume.resolve("owner"));
+        before = contents(volume);
+        moveGivesACopyItsOwnSnapshots();
+    }
+
+    @Test
+    void copyMadeDuringAMoveDoesNotEmptyTheVolume() throws IOException {
+        Path copy = copy(data, "copy");
+        new UnfinishedMove(List.of(volume.toString())).write(FileSystemDisk.at(copy));
+        StorageInspection.moveSnapshots(copy, null, false);
+        assertOriginalIsIntact();
     }
 
     private static DirectoryMark shift(DirectoryMark mark, int device, int inode, int time) {

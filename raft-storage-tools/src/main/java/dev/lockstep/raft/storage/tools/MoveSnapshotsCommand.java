@@ -66,7 +66,8 @@ final class MoveSnapshotsCommand {
         if (source != null && !source.equals(target)) {
             terminal.print(
                     "The snapshots were last in %s. A move deletes them there, unless %s is a copy"
-                            + " and that volume belongs to the original.",
+                            + " and that volume belongs to the original. A volume that was last used"
+                            + " by release 0.3 is left unchanged too: empty it once no host needs it.",
                     source, directory.path());
         }
     }

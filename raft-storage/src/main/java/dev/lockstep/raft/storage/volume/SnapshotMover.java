@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * Moves the snapshots of a stopped host. A move copies and compares every file, switches with one
  * atomic write in the data directory, and only then deletes the originals. Repeating an interrupted
  * move completes it: the data directory records the volumes involved until they are emptied. A
- * volume that belongs to another copy of the data directory is only read. The caller holds the data
- * directory's lock.
+ * volume that may belong to another copy of the data directory is only read. The caller holds the
+ * data directory's lock.
  */
 public final class SnapshotMover {
     private static final int CHUNK_BYTES = 1 << 20;
@@ -89,7 +89,7 @@ public final class SnapshotMover {
                 finishAt(target, stamp);
             }
         }
-        end(true, lost);
+        end(true);
     }
 
     /** Takes over the volume of a data directory that this copy of it has replaced. */
@@ -111,7 +111,7 @@ public final class SnapshotMover {
             VolumeOwnership.record(log, host, volume);
             finishAt(volume, stamp);
         }
-        end(true, false);
+        end(true);
     }
 
     private void finishAt(Disk target, VolumeStamp stamp) throws IOException {
@@ -136,13 +136,13 @@ public final class SnapshotMover {
             }
             IdentityFile.write(log, host);
         }
-        end(false, lost);
+        end(false);
     }
 
     /** Keeps hosts out, and records the volumes that the switch or a later attempt will forget. */
     private void begin(Disk source, Disk target) throws IOException {
         Set<String> involved = new TreeSet<>(UnfinishedMove.read(log).volumes());
-        if (!source.equals(log) && VolumeOwnership.owns(log, host, source)) {
+        if (!source.equals(log) && VolumeOwnership.mayEmpty(log, host, source)) {
             VolumeOwnership.record(log, host, source);
             involved.add(source.toString());
         }
@@ -155,7 +155,7 @@ public final class SnapshotMover {
     }
 
     /** Empties the volumes that are no longer in use, and lets hosts start again. */
-    private void end(boolean nowSplit, boolean lost) throws IOException {
+    private void end(boolean nowSplit) throws IOException {
         for (String location : UnfinishedMove.read(log).volumes()) {
             Disk volume = volumes.at(location);
             VolumeIdentity found = VolumeChecks.identity(volume);
@@ -164,14 +164,6 @@ public final class SnapshotMover {
             }
         }
         if (!nowSplit) {
-            VolumeLink link = readableLink();
-            if (link != null && !lost) { // 0.3 recorded the volume nowhere else
-                Disk volume = volumes.at(link.location());
-                VolumeIdentity found = VolumeChecks.identity(volume);
-                if (found != null && isLinked(found)) {
-                    release(volume, found);
-                }
-            }
             deleteIfPresent(log, VolumeLink.NAME);
         }
         deleteIfPresent(log, UnfinishedMove.NAME);

@@ -42,6 +42,15 @@ public final class VolumeOwnership {
     }
 
     /**
+     * Returns whether a move may delete the volume's snapshots. Release 0.3 records no owner, so
+     * its volume may be in use by the directory that this one was copied from. Only reads.
+     */
+    static boolean mayEmpty(Disk log, HostIdentity host, Disk volume) throws IOException {
+        boolean isUnknown = volume instanceof FileSystemDisk && VolumeOwner.read(volume) == null;
+        return !isUnknown && owns(log, host, volume);
+    }
+
+    /**
      * Refuses a data directory that may not change the volume. Only reads.
      *
      * @param claim whether the operator has declared that the original no longer exists
