@@ -36,14 +36,15 @@ final class ClusterSafety {
             Map<String, GroupSafety> earlier) {
         this.reports = reports;
         this.endpoints = endpoints;
-        conflicts = new HistoryConflicts(reports);
+        Map<String, Map<String, ReplicaState>> byGroup = byGroup(reports);
+        conflicts = new HistoryConflicts(reports, byGroup);
         Map<String, List<String>> links = new HashMap<>();
         reports.forEach((node, report) -> links.put(node, report.info().connectedPeers()));
         links.values().forEach(connected::addAll);
         Map<Map<String, ReplicaState>, GroupSafety> distinct = new HashMap<>();
-        for (Map.Entry<String, Map<String, ReplicaState>> group : byGroup(reports).entrySet()) {
+        for (Map.Entry<String, Map<String, ReplicaState>> group : byGroup.entrySet()) {
             Map<String, ReplicaState> replicas =
-                    conflicts.ofLargestHistory(group.getKey(), group.getValue());
+                    conflicts.ofPrevailingHistory(group.getKey(), group.getValue());
             groups.put(
                     group.getKey(),
                     replicas.isEmpty()

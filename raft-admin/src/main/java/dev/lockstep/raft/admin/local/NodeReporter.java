@@ -123,12 +123,8 @@ public final class NodeReporter {
         byState.forEach((state, names) -> replicas.add(new NodeReport.Replicas(state, names)));
         Map<String, String> histories = new TreeMap<>();
         for (RaftGroup group : groups) {
-            // A replica that has yielded must not outnumber the history that continues.
-            Fault fault = group.status().fault();
-            if (fault == null || fault.code() != Fault.Code.FOUNDING_MISMATCH) {
-                group.history()
-                        .ifPresent(history -> histories.put(group.id().name(), history.toString()));
-            }
+            group.history()
+                    .ifPresent(history -> histories.put(group.id().name(), history.toString()));
         }
         return new NodeReport(
                 info(reports),

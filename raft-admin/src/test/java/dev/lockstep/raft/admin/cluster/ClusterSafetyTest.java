@@ -91,6 +91,21 @@ class ClusterSafetyTest {
     }
 
     @Test
+    void haltedNodesWithAnotherHistoryHaveAnErrorHoweverManyTheyAre() {
+        group("g", voters("c"), "c");
+        for (String node : names("ab")) {
+            put(node, "g", state(1, null, false, voters("ab"), ""));
+        }
+        histories.putAll(Map.of("a", "empty", "b", "empty", "c", "real"));
+        ClusterInfo info = expect(0, "ab");
+        assertThat(info.unavailableGroups()).isZero();
+        assertThat(info.nodes())
+                .filteredOn(node -> node.error() != null)
+                .extracting(ClusterNode::node)
+                .containsExactly("a", "b");
+    }
+
+    @Test
     void learnersDoNotCount() {
         group("g", members("abc", "", "de", ""), "abde");
         expect(0, "de");
