@@ -150,7 +150,8 @@ class DurableStateTest {
         List<Effect> asked = fetch(leader);
         assertThat(leader.sentTo(3, SnapshotChunk.class)).containsExactly(SnapshotChunk.NONE);
         SnapshotMeta full = work(SnapshotTask.Take.class, asked).get(0).meta();
-        assertThat(full).isEqualTo(reference.ofTheLog());
+        assertThat(full.byReference()).isFalse();
+        assertThat(full.ofTheLog()).isEqualTo(reference.ofTheLog());
         assertThat(work(SnapshotTask.Take.class, fetch(leader))).as("one at a time").isEmpty();
         report(leader, new SnapshotEvent.Taken(full));
         assertThat(work(SnapshotTask.SendChunk.class, fetch(leader)))

@@ -166,11 +166,14 @@ class OptionChangesTest {
     void budgetBelowCurrentUseLosesNoAcceptedProposal() {
         ReplicatedGroup<Counter> group = start(RaftOptions.defaults(), 1);
         RaftGroup leader = group.onLeader();
-        for (int i = 0; i < 20; i++) {
+        for (int i = 0; i < 14; i++) {
             leader.propose(Payload.wrap(new byte[200_000])).join();
         }
+        for (int i = 0; i < 6; i++) {
+            CompletableFuture<Payload> unused = leader.propose(Payload.wrap(new byte[200_000]));
+        }
         CompletableFuture<Payload> inFlight = leader.propose(ONE);
-        assertThat(cluster.host("n1").memory().usedBytes()).isGreaterThan(1 << 20);
+        assertThat(cluster.host(group.leader()).memory().usedBytes()).isGreaterThan(1 << 20);
         setOnAll("memory-bytes", "1MiB");
         assertThat(inFlight.join().asLong()).isEqualTo(22);
         cluster.pass(Duration.ofSeconds(1));
