@@ -118,7 +118,8 @@ public final class MembershipNotifier {
                         + "vote and counts towards no quorum. If the member's directory still "
                         + "exists, restart with it. Otherwise replace the node through a "
                         + "membership change, which needs a majority of the other members; it "
-                        + "becomes a voter again once it has caught up. If bootstrap never "
+                        + "becomes a voter again once it has caught up. If a majority is lost, use "
+                        + "'lockstep storage recover' on a surviving directory. If bootstrap never "
                         + "completed, empty the directories of all initial voters and start "
                         + "again.");
     }

@@ -26,7 +26,8 @@ final class PeerListCheck {
 
     private static final String REMEDY =
             "Editing peers does not change the members of an existing group. On each new node, call"
-                    + " RaftHost.join(...) instead of open(...), or add it with changeMembers(...)";
+                    + " RaftHost.join(...) instead of open(...), or add it with changeMembers(...)"
+                    + " or 'lockstep members add'";
 
     private final RaftCore core;
     private final GroupHandle group;
@@ -118,7 +119,7 @@ final class PeerListCheck {
                     .warn(
                             LOG,
                             "{} on {}: {} has opened the group but is not a member, so it has no"
-                                    + " vote and no copy of the data. The last known voters are {}. {}",
+                                    + " vote and receives none of their data. The last known voters are {}. {}",
                             group.group(),
                             self,
                             node,

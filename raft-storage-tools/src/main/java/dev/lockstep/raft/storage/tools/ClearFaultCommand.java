@@ -37,13 +37,18 @@ final class ClearFaultCommand {
         terminal.print(
                 "Clearing a fault repairs nothing: the replica will vote and serve with the state"
                         + " that it has. IF THE FAULT IS RIGHT, ACKNOWLEDGED WRITES CAN BE LOST"
-                        + " AND READS CAN BE WRONG. If the other members have a healthy majority,"
-                        + " cancel and replace this member instead.");
+                        + " AND READS CAN BE WRONG.");
         if (faults.stream()
-                .anyMatch(fault -> fault.contains(Fault.Code.FOUNDING_MISMATCH.name()))) {
+                .allMatch(fault -> fault.contains(Fault.Code.FOUNDING_MISMATCH.name()))) {
             terminal.print(
                     "FOUNDING_MISMATCH is safe to clear in the history that you keep, once the"
-                            + " hosts of all other histories are stopped.");
+                            + " hosts of all other histories are stopped. This directory may have"
+                            + " the only copy of its history, so do not delete it before you have"
+                            + " checked the data of the others.");
+        } else {
+            terminal.print(
+                    "If the other members have a healthy majority and the same history, cancel and"
+                            + " replace this member instead.");
         }
         if (StorageInspection.directoryFault(directory.view()) != null) {
             terminal.print(

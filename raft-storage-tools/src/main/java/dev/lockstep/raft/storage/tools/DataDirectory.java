@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,8 +84,15 @@ final class DataDirectory implements Closeable {
 
     private static void checkExists(Path path) throws IOException {
         if (!Files.isDirectory(path)) {
+            List<Path> leftovers = StorageInspection.stagingLeftovers(path.toAbsolutePath());
             throw new RefusedException(
-                    path + " is not a directory. Name the data directory of a stopped host.");
+                    path
+                            + " is not a directory. "
+                            + (leftovers.isEmpty()
+                                    ? "Name the data directory of a stopped host."
+                                    : "An interrupted command left "
+                                            + leftovers.get(0)
+                                            + ". Repeat that command, or give it up with 'discard'."));
         }
     }
 

@@ -93,7 +93,7 @@ public final class VolumeChecks {
                             + volume
                             + ", and may lack votes and acknowledged entries",
                     "Mount the current log volume. If it is lost, replace this node, starting"
-                            + " with two empty directories.");
+                            + " with two empty directories. If this is a copy for a test, copy it again.");
         }
     }
 
