@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.EffectiveOptions;
 import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.testkit.machines.Counter;
 import java.time.Duration;
@@ -166,21 +167,20 @@ class OptionChangesTest {
     void budgetBelowCurrentUseLosesNoAcceptedProposal() {
         ReplicatedGroup<Counter> group = start(RaftOptions.defaults(), 1);
         RaftGroup leader = group.onLeader();
-        for (int i = 0; i < 14; i++) {
-            leader.propose(Payload.wrap(new byte[200_000])).join();
-        }
-        for (int i = 0; i < 6; i++) {
-            CompletableFuture<Payload> unused = leader.propose(Payload.wrap(new byte[200_000]));
+        RaftHost follower = cluster.host(others(group.leader()).get(0));
+        long count = 1;
+        while (count < 100 && follower.memory().usedBytes() <= 1 << 20) {
+            count = leader.propose(Payload.wrap(new byte[200_000])).join().asLong();
         }
         CompletableFuture<Payload> inFlight = leader.propose(ONE);
-        assertThat(cluster.host(group.leader()).memory().usedBytes()).isGreaterThan(1 << 20);
+        assertThat(follower.memory().usedBytes()).isGreaterThan(1 << 20);
         setOnAll("memory-bytes", "1MiB");
-        assertThat(inFlight.join().asLong()).isEqualTo(22);
+        assertThat(inFlight.join().asLong()).isEqualTo(count + 1);
         cluster.pass(Duration.ofSeconds(1));
         for (String node : cluster.nodes()) {
             assertThat(cluster.host(node).memory().usedBytes()).isLessThan(1 << 20);
         }
-        assertThat(leader.propose(ONE).join().asLong()).isEqualTo(23);
+        assertThat(leader.propose(ONE).join().asLong()).isEqualTo(count + 2);
     }
 
     /** A counter is linearizable if no result repeats and no call sees less than an earlier one. */
