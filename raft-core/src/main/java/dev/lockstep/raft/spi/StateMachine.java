@@ -123,6 +123,15 @@ public interface StateMachine {
     }
 
     /**
+     * Returns the hasher of a state that is too large for {@link #stateHash}, or {@code null} (the
+     * default) if there is none. Called once, on any thread, when the group is opened. A wrapper
+     * around another state machine should forward this method.
+     */
+    default @Nullable StateHasher stateHasher() {
+        return null;
+    }
+
+    /**
      * Evaluates a query without modifying the state. An exception fails only this read.
      *
      * @param query the payload passed to {@code RaftGroup.read}
