@@ -37,6 +37,10 @@ final class JsonFormat<T> implements Codec<T> {
         this.factory = purpose == Purpose.REQUEST ? REQUESTS : OTHERS;
     }
 
+    Shape shape() {
+        return shape;
+    }
+
     /** Sets every limit, since an application can change Jackson's defaults for the whole JVM. */
     private static JsonFactory factory(int maxDepth, int maxDigits) {
         return new JsonFactoryBuilder()

@@ -36,6 +36,19 @@ final class KeyedShape extends Shape {
         this.values = values;
     }
 
+    Order declared() {
+        return declared;
+    }
+
+    Shape keys() {
+        return keys;
+    }
+
+    /** Returns null for a set. */
+    @Nullable Shape values() {
+        return values;
+    }
+
     private Collection<?> keysOf(Object value) {
         return values == null ? (Set<?>) value : ((Map<?, ?>) value).keySet();
     }
@@ -71,7 +84,7 @@ final class KeyedShape extends Shape {
         return order != 0 ? order : values.compare(first.getValue(), second.getValue());
     }
 
-    private Order orderOf(Object value, Purpose purpose) {
+    Order orderOf(Object value, Purpose purpose) {
         if (purpose != Purpose.STATE) {
             return declared;
         }
@@ -142,7 +155,7 @@ final class KeyedShape extends Shape {
         return map;
     }
 
-    private static void checkDistinct(int added, int size) {
+    static void checkDistinct(int added, int size) {
         if (added != size) {
             throw new IllegalArgumentException("a set or map has the same key twice");
         }
@@ -179,7 +192,7 @@ final class KeyedShape extends Shape {
 
     /** Refuses access order, which only shows in behaviour, and subclasses, which may evict. */
     @SuppressWarnings({"unchecked", "NonApiType"}) // the clone is emptied first
-    private static void checkInsertionOrder(LinkedHashMap<?, ?> map) {
+    static void checkInsertionOrder(LinkedHashMap<?, ?> map) {
         if (map.getClass() == LinkedHashMap.class) {
             Map<Integer, Integer> probe = (Map<Integer, Integer>) map.clone();
             probe.clear();

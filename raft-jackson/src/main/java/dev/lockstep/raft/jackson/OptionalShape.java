@@ -13,6 +13,10 @@ final class OptionalShape extends Shape {
         this.content = content;
     }
 
+    Shape content() {
+        return content;
+    }
+
     @Override
     void writeValue(Object value, JsonGenerator out, Purpose purpose) throws IOException {
         content.writeValue(((Optional<?>) value).orElseThrow(), out, purpose);

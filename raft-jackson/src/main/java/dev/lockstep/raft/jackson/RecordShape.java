@@ -32,7 +32,7 @@ final class RecordShape extends Shape {
 
     private volatile boolean warnedOfLostOrder;
 
-    private record Component(String name, Field field, Shape shape, boolean nullable) {
+    record Component(String name, Field field, Shape shape, boolean nullable) {
         // An accessor may be overridden to return something other than the stored value.
         @Nullable Object of(Object record) {
             try {
@@ -84,6 +84,15 @@ final class RecordShape extends Shape {
         }
         sorted.addAll(declared);
         sorted.sort(Comparator.comparing(Component::name));
+    }
+
+    Class<?> type() {
+        return type;
+    }
+
+    /** Returns the components in the order of the constructor's parameters. */
+    List<Component> components() {
+        return declared;
     }
 
     private IllegalArgumentException notOpen() {
@@ -199,7 +208,7 @@ final class RecordShape extends Shape {
         return immutable ? record : create(values);
     }
 
-    private Object create(@Nullable Object[] values) {
+    Object create(@Nullable Object[] values) {
         try {
             return constructor.newInstance(values);
         } catch (InvocationTargetException e) {

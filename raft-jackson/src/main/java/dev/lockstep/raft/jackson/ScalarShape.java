@@ -153,6 +153,15 @@ final class ScalarShape<T> extends Shape {
         BUILT_IN.put(primitive, new ScalarShape<>(type, syntax, parse, format, order, zero));
     }
 
+    Class<T> type() {
+        return type;
+    }
+
+    /** Returns the stored text of a value. */
+    String text(Object value) {
+        return format.apply(type.cast(value));
+    }
+
     private static Character character(String text) {
         if (text.length() != 1) {
             throw new IllegalArgumentException("expected one character but found " + text.length());
@@ -166,7 +175,7 @@ final class ScalarShape<T> extends Shape {
 
     @Override
     void writeValue(Object value, JsonGenerator out, Purpose purpose) throws IOException {
-        String text = format.apply(type.cast(value));
+        String text = text(value);
         if (syntax == Syntax.STRING || syntax == Syntax.FLOATING && isNonFinite(text)) {
             out.writeString(text);
         } else {

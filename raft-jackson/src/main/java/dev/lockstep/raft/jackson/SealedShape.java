@@ -13,7 +13,7 @@ final class SealedShape extends Shape {
     private final StoredNames<Shape> byName;
     private final Map<Class<?>, Subtype> byClass = new HashMap<>();
 
-    private record Subtype(String name, Shape shape) {}
+    record Subtype(String name, Shape shape) {}
 
     SealedShape(Class<?> type) {
         this.type = type;
@@ -31,6 +31,10 @@ final class SealedShape extends Shape {
             Shape shape = shapes.of(subtype, type.getName());
             byClass.put(subtype, new Subtype(byName.add(subtype, shape), shape));
         }
+    }
+
+    Map<Class<?>, Subtype> subtypes() {
+        return byClass;
     }
 
     private Subtype subtypeOf(Object value) {

@@ -23,6 +23,14 @@ final class SequenceShape extends Shape {
         this.queue = queue;
     }
 
+    Shape elements() {
+        return elements;
+    }
+
+    boolean isQueue() {
+        return queue;
+    }
+
     @Override
     void writeValue(Object value, JsonGenerator out, Purpose purpose) throws IOException {
         out.writeStartArray();
@@ -51,7 +59,7 @@ final class SequenceShape extends Shape {
         return copy;
     }
 
-    private static Collection<?> inOrder(Object value) {
+    static Collection<?> inOrder(Object value) {
         if (!(value instanceof List<?> || value instanceof Deque<?>)) {
             throw new IllegalArgumentException(
                     "cannot store the order of a "
