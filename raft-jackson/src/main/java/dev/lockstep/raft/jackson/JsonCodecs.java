@@ -2,6 +2,8 @@ package dev.lockstep.raft.jackson;
 
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * Creates codecs that encode records as JSON, with the same bytes in every process. The
@@ -9,8 +11,9 @@ import dev.lockstep.raft.node.Codecs;
  *
  * <p>A type is a record, an enum, a sealed interface of those, or a simple value such as a {@code
  * String}, a number or an {@code Instant}. Records may also hold lists, sets, maps and {@code
- * Optional}s. A type is stored under its simple name. To rename it, keep that name in {@code
- * JsonTypeName}; for a component or an enum constant, use {@code JsonProperty}.
+ * Optional}s, and any immutable class that has a {@link ValueType}. A type is stored under its
+ * simple name. To rename it, keep that name in {@code JsonTypeName}; for a component or an enum
+ * constant, use {@code JsonProperty}.
  *
  * <p>Decoding calls each record's canonical constructor, which is the place to validate it. An
  * unknown type, component or constant is an error. The codecs are thread-safe, and report failures
@@ -28,7 +31,21 @@ public final class JsonCodecs {
      */
     public static <C, Q, R> Codecs<C, Q, R> of(
             Class<C> commands, Class<Q> queries, Class<R> results) {
-        return new Codecs<>(of(commands), of(queries), new JsonFormat<>(results, Purpose.RESULT));
+        return of(commands, queries, results, new ValueType<?>[0]);
+    }
+
+    /**
+     * Creates codecs that also store the given value types. A {@link JsonStateMachine} with these
+     * codecs can hold them in its state.
+     *
+     * @throws IllegalArgumentException if a type cannot be stored, or two stored names collide
+     */
+    public static <C, Q, R> Codecs<C, Q, R> of(
+            Class<C> commands, Class<Q> queries, Class<R> results, ValueType<?>... valueTypes) {
+        return new Codecs<>(
+                of(commands, valueTypes),
+                of(queries, valueTypes),
+                new JsonFormat<>(results, Purpose.RESULT, List.of(valueTypes)));
     }
 
     /**
@@ -38,5 +55,25 @@ public final class JsonCodecs {
      */
     public static <T> Codec<T> of(Class<T> type) {
         return new JsonFormat<>(type, Purpose.REQUEST);
+    }
+
+    /**
+     * Creates a codec for one type that contains the given value types.
+     *
+     * @throws IllegalArgumentException if the type cannot be stored, or two stored names collide
+     */
+    public static <T> Codec<T> of(Class<T> type, ValueType<?>... valueTypes) {
+        return new JsonFormat<>(type, Purpose.REQUEST, List.of(valueTypes));
+    }
+
+    /** Returns the value types of those codecs that this class created. */
+    static List<ValueType<?>> valueTypesOf(Codecs<?, ?, ?> codecs) {
+        List<ValueType<?>> valueTypes = new ArrayList<>();
+        for (Codec<?> codec : List.of(codecs.commands(), codecs.queries(), codecs.results())) {
+            if (codec instanceof JsonFormat<?> format) {
+                valueTypes.addAll(format.valueTypes());
+            }
+        }
+        return valueTypes;
     }
 }

@@ -16,6 +16,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.List;
 import java.util.Objects;
 
 /** Writes and reads whole JSON documents of one type. This class is thread-safe. */
@@ -29,16 +30,26 @@ final class JsonFormat<T> implements Codec<T> {
     private final Purpose purpose;
     private final Shape shape;
     private final JsonFactory factory;
+    private final List<ValueType<?>> valueTypes;
 
     JsonFormat(Class<T> type, Purpose purpose) {
+        this(type, purpose, List.of());
+    }
+
+    JsonFormat(Class<T> type, Purpose purpose, List<ValueType<?>> valueTypes) {
+        this.valueTypes = valueTypes;
         this.type = Objects.requireNonNull(type, "type");
         this.purpose = purpose;
-        this.shape = Shapes.root(type, purpose);
+        this.shape = Shapes.root(type, purpose, valueTypes);
         this.factory = purpose == Purpose.REQUEST ? REQUESTS : OTHERS;
     }
 
     Shape shape() {
         return shape;
+    }
+
+    List<ValueType<?>> valueTypes() {
+        return valueTypes;
     }
 
     /** Sets every limit, since an application can change Jackson's defaults for the whole JVM. */

@@ -37,7 +37,7 @@ public abstract class JsonStateMachine<S, C, Q, R> extends TypedStateMachine<C, 
      */
     protected JsonStateMachine(Codecs<C, Q, R> codecs, Class<S> stateType, S initial) {
         super(codecs);
-        this.format = new JsonFormat<>(stateType, Purpose.STATE);
+        this.format = new JsonFormat<>(stateType, Purpose.STATE, JsonCodecs.valueTypesOf(codecs));
         this.state = format.copy(Objects.requireNonNull(initial, "initial"));
     }
 

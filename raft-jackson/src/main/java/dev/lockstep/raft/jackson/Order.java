@@ -21,7 +21,10 @@ enum Order {
     /** The order of the keys' {@code compareTo}. */
     NATURAL("sorted"),
 
-    INSERTION("linked");
+    INSERTION("linked"),
+
+    /** The order of a declared {@code EnumSet} or {@code EnumMap}, which is never stored. */
+    ENUM("enum");
 
     final String storedName;
 
@@ -71,19 +74,23 @@ enum Order {
         throw Shape.unknown("order", storedName, Order.class);
     }
 
+    @SuppressWarnings({"unchecked", "rawtypes"}) // the keys of an EnumMap are enum constants
     Map<@Nullable Object, @Nullable Object> newMap(Shape keys) {
         return switch (this) {
             case CANONICAL -> new TreeMap<>(keys);
             case NATURAL -> new TreeMap<>();
             case INSERTION -> new LinkedHashMap<>();
+            case ENUM -> new EnumMap(((ScalarShape<?>) keys).type());
         };
     }
 
+    @SuppressWarnings({"unchecked", "rawtypes"}) // the elements of an EnumSet are enum constants
     Set<@Nullable Object> newSet(Shape keys) {
         return switch (this) {
             case CANONICAL -> new TreeSet<>(keys);
             case NATURAL -> new TreeSet<>();
             case INSERTION -> new LinkedHashSet<>();
+            case ENUM -> EnumSet.noneOf((Class) ((ScalarShape<?>) keys).type());
         };
     }
 }

@@ -7,15 +7,21 @@ import com.fasterxml.jackson.core.io.NumberOutput;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.OffsetDateTime;
+import java.time.YearMonth;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Comparator;
+import java.util.Currency;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -32,6 +38,8 @@ final class ScalarShape<T> extends Shape {
 
     private enum Syntax {
         STRING,
+        /** A string that may not parse to an equal value, which is checked when it is written. */
+        CHECKED_STRING,
         BOOLEAN,
         INTEGER,
         DECIMAL,
@@ -48,6 +56,33 @@ final class ScalarShape<T> extends Shape {
         add(LocalTime.class, Syntax.STRING, LocalTime::parse);
         add(LocalDateTime.class, Syntax.STRING, LocalDateTime::parse);
         add(OffsetDateTime.class, Syntax.STRING, OffsetDateTime::parse);
+        add(ZoneOffset.class, Syntax.STRING, ZoneOffset::of);
+        add(
+                ZoneId.class,
+                Syntax.STRING,
+                Zones::parseZone,
+                ZoneId::getId,
+                Comparator.comparing(ZoneId::getId));
+        add(
+                ZonedDateTime.class,
+                Syntax.STRING,
+                Zones::parseTime,
+                Zones::format,
+                ZonedDateTime::compareTo);
+        // YearMonth.parse rejects what toString returns for a year after 9999.
+        add(
+                YearMonth.class,
+                Syntax.STRING,
+                text -> YearMonth.from(LocalDate.parse(text + "-01")),
+                ScalarShape::yearMonth,
+                YearMonth::compareTo);
+        add(
+                Currency.class,
+                Syntax.STRING,
+                ScalarShape::currency,
+                Currency::getCurrencyCode,
+                Comparator.comparing(Currency::getCurrencyCode));
+        BUILT_IN.put(URI.class, ofText(URI.class, URI::create, Uris::canonical));
         add(BigInteger.class, Syntax.INTEGER, BigInteger::new);
         add(Boolean.class, Syntax.BOOLEAN, Boolean::valueOf).addPrimitive(boolean.class, false);
         add(Byte.class, Syntax.INTEGER, Byte::valueOf).addPrimitive(byte.class, (byte) 0);
@@ -110,6 +145,12 @@ final class ScalarShape<T> extends Shape {
         return BUILT_IN.get(type);
     }
 
+    /** Returns the shape of a value that is stored as a string and ordered by that string. */
+    static <T> Shape ofText(Class<T> type, Function<String, T> parse, Function<T, String> format) {
+        return new ScalarShape<>(
+                type, Syntax.CHECKED_STRING, parse, format, Comparator.comparing(format), null);
+    }
+
     /** Returns the shape of an enum, which is stored by name and ordered as in an EnumSet. */
     static <T> Shape ofEnum(Class<T> type) {
         StoredNames<T> constants = new StoredNames<>("constant", type);
@@ -157,9 +198,10 @@ final class ScalarShape<T> extends Shape {
         return type;
     }
 
-    /** Returns the stored text of a value. */
+    /** Returns the text of a value in the state. */
     String text(Object value) {
-        return format.apply(type.cast(value));
+        // The logic can see how a URI is spelled, so the state keeps the spelling.
+        return type == URI.class ? value.toString() : format.apply(type.cast(value));
     }
 
     private static Character character(String text) {
@@ -169,14 +211,37 @@ final class ScalarShape<T> extends Shape {
         return text.charAt(0);
     }
 
+    private static String yearMonth(YearMonth month) {
+        String date = month.atDay(1).toString();
+        return date.substring(0, date.lastIndexOf('-'));
+    }
+
+    private static Currency currency(String code) {
+        try {
+            return Currency.getInstance(code);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    "this JDK does not know the currency code. If a newer JDK wrote it, update this one",
+                    e);
+        }
+    }
+
     private static boolean isNonFinite(String text) {
         return text.equals("NaN") || text.equals("Infinity") || text.equals("-Infinity");
     }
 
     @Override
     void writeValue(Object value, JsonGenerator out, Purpose purpose) throws IOException {
-        String text = text(value);
-        if (syntax == Syntax.STRING || syntax == Syntax.FLOATING && isNonFinite(text)) {
+        String text = purpose == Purpose.STATE ? text(value) : format.apply(type.cast(value));
+        if (syntax == Syntax.CHECKED_STRING) {
+            if (purpose != Purpose.RESULT && !parse.apply(text).equals(value)) {
+                throw new IllegalArgumentException(
+                        "the text of a "
+                                + type.getName()
+                                + " parses to a different value, so storing it would lose data");
+            }
+            out.writeString(text);
+        } else if (syntax == Syntax.STRING || syntax == Syntax.FLOATING && isNonFinite(text)) {
             out.writeString(text);
         } else {
             out.writeRawValue(text);
@@ -189,7 +254,7 @@ final class ScalarShape<T> extends Shape {
         boolean matches =
                 token != null
                         && switch (syntax) {
-                            case STRING -> token == JsonToken.VALUE_STRING;
+                            case STRING, CHECKED_STRING -> token == JsonToken.VALUE_STRING;
                             case BOOLEAN -> token.isBoolean();
                             case INTEGER -> token == JsonToken.VALUE_NUMBER_INT;
                             case DECIMAL -> token.isNumeric();

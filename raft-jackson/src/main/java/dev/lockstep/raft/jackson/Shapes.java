@@ -7,6 +7,8 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.util.Deque;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -36,6 +38,8 @@ final class Shapes {
                     Order.NATURAL,
                     TreeSet.class,
                     Order.NATURAL,
+                    EnumSet.class,
+                    Order.ENUM,
                     LinkedHashSet.class,
                     Order.INSERTION);
     private static final Map<Class<?>, Order> MAPS =
@@ -48,23 +52,31 @@ final class Shapes {
                     Order.NATURAL,
                     TreeMap.class,
                     Order.NATURAL,
+                    EnumMap.class,
+                    Order.ENUM,
                     LinkedHashMap.class,
                     Order.INSERTION);
 
     private final Map<Class<?>, Shape> known = new HashMap<>();
 
-    private Shapes() {}
+    private final Map<Class<?>, Shape> valueTypes;
+
+    private Shapes(List<ValueType<?>> valueTypes) {
+        this.valueTypes = ValueType.shapesOf(valueTypes);
+        known.putAll(this.valueTypes);
+    }
 
     /**
      * Returns the shape of a whole message or state. A message that is a record carries its name,
      * so that a later release can make it one of several in a sealed interface.
      */
-    static Shape root(Class<?> type, Purpose purpose) {
+    static Shape root(Class<?> type, Purpose purpose, List<ValueType<?>> valueTypes) {
         if (purpose == Purpose.STATE || !type.isRecord()) {
-            return new Shapes().of(type, "the " + purpose.name().toLowerCase(Locale.ROOT));
+            return new Shapes(valueTypes)
+                    .of(type, "the " + purpose.name().toLowerCase(Locale.ROOT));
         }
         SealedShape named = new SealedShape(type);
-        named.add(type, new Shapes());
+        named.add(type, new Shapes(valueTypes));
         return named;
     }
 
@@ -95,7 +107,7 @@ final class Shapes {
             return new KeyedShape(
                     order, keys, arguments.length == 1 ? null : of(arguments[1], place));
         }
-        if (raw.isInterface() && raw.isSealed()) {
+        if (valueTypes.containsKey(raw) || (raw.isInterface() && raw.isSealed())) {
             return ofClass(raw, place);
         }
         throw unsupported(type, place);
@@ -124,6 +136,13 @@ final class Shapes {
             sealed.add(type, this);
             return sealed;
         }
+        if (isKotlinClass(type)) {
+            throw refused(
+                    type,
+                    place,
+                    "Annotate a Kotlin data class with @JvmRecord, and compile for JVM 17 or later."
+                            + " Replace a sealed class with a sealed interface, and an object with an enum constant");
+        }
         if (type.isInterface() && !type.getName().startsWith("java.")) {
             throw refused(
                     type,
@@ -133,11 +152,22 @@ final class Shapes {
         throw unsupported(type, place);
     }
 
-    private static void checkKey(Type key, Order order, String place) {
+    private static boolean isKotlinClass(Class<?> type) {
+        return !type.isInterface()
+                && Stream.of(type.getAnnotations())
+                        .anyMatch(
+                                found ->
+                                        found.annotationType().getName().equals("kotlin.Metadata"));
+    }
+
+    private void checkKey(Type key, Order order, String place) {
         if (key.equals(byte[].class)) {
             throw refused(key, place, "Arrays are compared by identity, so they cannot be keys");
         }
-        if (order == Order.CANONICAL && key instanceof Class<?> type && overridesEquals(type)) {
+        if (order == Order.CANONICAL
+                && key instanceof Class<?> type
+                && !valueTypes.containsKey(type)
+                && overridesEquals(type)) {
             throw refused(
                     key,
                     place,
@@ -192,7 +222,8 @@ final class Shapes {
                 place,
                 "Use a record without type parameters, an enum, a sealed interface of those, a List, Deque, Set or Map"
                         + " of such a type, an Optional component, a primitive, String, byte[], BigInteger, BigDecimal,"
-                        + " UUID, Instant, Duration, LocalDate, LocalTime, LocalDateTime or OffsetDateTime");
+                        + " UUID, URI, Currency, Instant, Duration, LocalDate, LocalTime, LocalDateTime, OffsetDateTime,"
+                        + " ZonedDateTime, ZoneId or YearMonth. For another immutable class, pass a ValueType to JsonCodecs.of");
     }
 
     private static IllegalArgumentException refused(Type type, String place, String advice) {

@@ -18,7 +18,7 @@ import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.OffsetDateTime;
-import java.time.ZonedDateTime;
+import java.time.Period;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -245,7 +245,7 @@ class JsonCodecsTest {
                 Object.class,
                 Serializable.class,
                 List.class,
-                ZonedDateTime.class,
+                Period.class,
                 HoldsObject.class,
                 HoldsClass.class,
                 HoldsWildcard.class,
