@@ -214,6 +214,8 @@ public final class RaftCore {
             onOptionsChanged(changed.options());
         } else if (event instanceof Event.Resign) {
             roles.current().onResign();
+        } else if (event instanceof Event.CompareStates) {
+            roles.current().onCompareStates();
         } else if (event instanceof Event.Closed) {
             announceClose();
         } else if (event instanceof Event.Disconnected disconnected) {

@@ -15,7 +15,10 @@ public enum EntryKind {
     SESSION(4),
     /** A state machine command that is deduplicated within its session (§6.3). */
     SESSION_COMMAND(5),
-    /** Asks every replica for a hash of its state at this index. */
+    /**
+     * Asks every replica for a hash of its state at this index. With a payload, it asks for the
+     * hash of a {@code StateHasher}.
+     */
     COMPARE_STATE(6),
     /**
      * A placeholder in a witness's log for any entry other than a configuration. It retains only

@@ -8,8 +8,17 @@ package dev.lockstep.raft.model;
  * @param sessions the hash of the client sessions and their retained responses
  * @param offered whether the state machine provides a hash
  * @param machine the state machine's hash, or 0 if it provides none
+ * @param scheme the scheme of the state machine's {@code StateHasher}, or 0 if that was not run
+ * @param schemeHash its result, which takes the place of {@code machine}
  */
-public record StateHash(long index, long log, long sessions, boolean offered, long machine) {
+public record StateHash(
+        long index,
+        long log,
+        long sessions,
+        boolean offered,
+        long machine,
+        long scheme,
+        long schemeHash) {
     /**
      * A component of the hash, in order of comparison. A difference in one explains differences in
      * those after it.
@@ -24,7 +33,7 @@ public record StateHash(long index, long log, long sessions, boolean offered, lo
 
         /** Returns whether {@code hash} includes this component. */
         public boolean isIn(StateHash hash) {
-            return this != MACHINE || hash.offered();
+            return this != MACHINE || hash.offered() || hash.scheme() != 0;
         }
 
         /** Returns this component of {@code hash}. */
@@ -32,7 +41,7 @@ public record StateHash(long index, long log, long sessions, boolean offered, lo
             return switch (this) {
                 case LOG -> hash.log();
                 case SESSIONS -> hash.sessions();
-                case MACHINE -> hash.machine();
+                case MACHINE -> hash.scheme() != 0 ? hash.schemeHash() : hash.machine();
             };
         }
     }
@@ -47,10 +56,23 @@ public record StateHash(long index, long log, long sessions, boolean offered, lo
         }
     }
 
+    /** Creates hashes without that of a {@code StateHasher}. */
+    public StateHash(long index, long log, long sessions, boolean offered, long machine) {
+        this(index, log, sessions, offered, machine, 0, 0);
+    }
+
+    /** Returns a copy with the result of a {@code StateHasher}. */
+    public StateHash withScheme(long scheme, long hash) {
+        return new StateHash(index, log, sessions, offered, machine, scheme, hash);
+    }
+
     @Override
     public String toString() {
         return String.format(
                 "%d: log %016x, sessions %016x, machine %s",
-                index, log, sessions, offered ? String.format("%016x", machine) : "none");
+                index,
+                log,
+                sessions,
+                Part.MACHINE.isIn(this) ? String.format("%016x", Part.MACHINE.of(this)) : "none");
     }
 }

@@ -37,8 +37,11 @@ public final class DivergenceGuard {
             own = new ArrayList<>(); // allocated on use, to keep idle groups small
         }
         own.add(hash);
-        if (own.size() > KEPT) {
-            own.remove(0);
+        // Frequent comparisons of the log must not displace a slow one of the state.
+        List<StateHash> alike =
+                own.stream().filter(each -> each.scheme() == hash.scheme()).toList();
+        if (alike.size() > KEPT) {
+            own.remove(alike.get(0));
         }
     }
 
@@ -47,7 +50,7 @@ public final class DivergenceGuard {
      * an earlier process reported, has no effect.
      */
     public void onVerdict(StateVerdict verdict) {
-        StateHash mine = at(verdict.agreed().index());
+        StateHash mine = counterpartOf(verdict.agreed());
         StateHash.Part part = verdict.part();
         if (mine != null && part.isIn(mine) && part.of(mine) != part.of(verdict.agreed())) {
             distrusted = true;
@@ -55,9 +58,9 @@ public final class DivergenceGuard {
         }
     }
 
-    private @Nullable StateHash at(long index) {
+    private @Nullable StateHash counterpartOf(StateHash other) {
         for (StateHash hash : own) {
-            if (hash.index() == index) {
+            if (hash.index() == other.index() && hash.scheme() == other.scheme()) {
                 return hash;
             }
         }

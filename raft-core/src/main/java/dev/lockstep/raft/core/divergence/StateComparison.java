@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Compares the replicas' state hashes on the leader, at the latest comparison indexes. If a
  * majority of the full voters agrees, each replica that differs receives a verdict. Without a
- * majority, a difference only raises an alarm. The leader's hash counts like any other.
+ * majority, a difference only raises an alarm. The leader's hash counts like any other. Hashes of
+ * different schemes are never compared.
  */
 public final class StateComparison {
     private static final int KEPT = 4;
@@ -29,7 +30,9 @@ public final class StateComparison {
     private final Outbox outbox;
     private final Configurations configurations;
     private final DivergenceGuard divergence;
-    private final TreeMap<Long, Checkpoint> checkpoints = new TreeMap<>();
+
+    /** The latest checkpoints by scheme and index. */
+    private final Map<Long, TreeMap<Long, Checkpoint>> schemes = new TreeMap<>();
 
     private static final class Checkpoint {
         final TreeMap<ReplicaId, StateHash> reports = new TreeMap<>();
@@ -54,6 +57,8 @@ public final class StateComparison {
         if (!configurations.membership().contains(from)) {
             return;
         }
+        TreeMap<Long, Checkpoint> checkpoints =
+                schemes.computeIfAbsent(hash.scheme(), scheme -> new TreeMap<>());
         Checkpoint place = checkpoints.computeIfAbsent(hash.index(), index -> new Checkpoint());
         place.reports.put(from, hash);
         if (checkpoints.size() > KEPT) {

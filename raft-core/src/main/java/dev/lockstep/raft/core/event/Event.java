@@ -100,6 +100,9 @@ public sealed interface Event {
     /** This full voter of a group with witnesses closes now, and will acknowledge nothing more. */
     record Closed() implements Event {}
 
+    /** A leader is to ask the replicas to run their state hashers, unless it cannot append now. */
+    record CompareStates() implements Event {}
+
     /** A client proposes an entry. */
     record Propose(Ticket ticket, EntryKind kind, Payload payload) implements Event {
         /** Proposes a state machine command. */

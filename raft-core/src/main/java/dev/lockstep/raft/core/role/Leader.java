@@ -517,6 +517,13 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     }
 
     @Override
+    public void onCompareStates() {
+        if (!defersProposals() && !state.disk.isFull() && state.disk.space() != LogRoom.AT_BOUND) {
+            append(EntryKind.COMPARE_STATE, Payload.of(1));
+        }
+    }
+
+    @Override
     public void onStateHash(StateHash hash) {
         comparison().report(state.env.self(), hash);
     }

@@ -103,6 +103,7 @@ public final class LeaderQuiescence {
                 || event instanceof Event.Read
                 || event instanceof Event.Transfer
                 || event instanceof Event.ChangeMembership
+                || event instanceof Event.CompareStates
                 || event instanceof Event.WriteRejected
                 || event instanceof Event.EntryCorrupt;
     }

@@ -155,6 +155,9 @@ public abstract sealed class RoleState
         return List.of();
     }
 
+    /** Called when the runtime wants the replicas to run their state hashers. */
+    public void onCompareStates() {}
+
     /** Called when this replica has computed a state hash. */
     public void onStateHash(StateHash hash) {}
 

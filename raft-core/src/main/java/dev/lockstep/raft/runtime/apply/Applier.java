@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -76,6 +77,9 @@ public final class Applier {
     private AppliedState state = new AppliedState();
     private SessionMemory.@Nullable Share sessionMemory;
     private Runnable requestSnapshot = () -> {};
+
+    /** Null unless the state machine has a hasher. */
+    private @Nullable StateHashing hashing;
 
     /** The commands that have reached the state machine since the clock was last read. */
     private int untimedCommands;
@@ -160,6 +164,21 @@ public final class Applier {
         this.requestSnapshot = requestSnapshot;
         sessionMemory = share;
         state = new AppliedState(share);
+    }
+
+    /** Sets what runs the state machine's hasher. Called before the first entry. */
+    public void hashWith(StateHashing hashing) {
+        this.hashing = hashing;
+    }
+
+    /** Returns whether the state machine may still be called. Thread-safe. */
+    boolean isRunning() {
+        return !stopped && !closed;
+    }
+
+    /** Records that the apply queue has started a step that may take seconds. */
+    void longStepStarted() {
+        load.longStepStarted(clock.nanoTime());
     }
 
     /** Returns the last index reflected in the state machine. Called on the apply queue. */
@@ -566,7 +585,11 @@ public final class Applier {
             if (entry.kind() == EntryKind.COMPARE_STATE
                     && (durable == null || !durable.holds(entry.index()))) {
                 load.longStepStarted(clock.nanoTime());
-                listener.hashed(state.hash(machine.stateHash()));
+                if (hashing != null && entry.payload().size() > 0) {
+                    hashing.request(state.hash(OptionalLong.empty()));
+                } else {
+                    listener.hashed(state.hash(machine.stateHash()));
+                }
             }
         } catch (Throwable e) {
             stopped = true;

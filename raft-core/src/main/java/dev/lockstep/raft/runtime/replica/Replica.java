@@ -32,6 +32,7 @@ import dev.lockstep.raft.runtime.apply.ProposalMemory;
 import dev.lockstep.raft.runtime.apply.ResultPacer;
 import dev.lockstep.raft.runtime.apply.SessionExpiry;
 import dev.lockstep.raft.runtime.apply.SessionMemory;
+import dev.lockstep.raft.runtime.apply.StateHashing;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
@@ -52,6 +53,7 @@ import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.RaftMetrics;
+import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.Collections;
 import java.util.List;
@@ -108,6 +110,9 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
 
     /** Null until this replica has led. */
     private @Nullable SessionExpiry sessionExpiry;
+
+    /** Null unless the state machine has a hasher. */
+    private @Nullable ComparisonSchedule comparisons;
 
     /** Null until this replica has deferred an append. */
     private @Nullable DeferralTimer deferralTimer;
@@ -200,6 +205,21 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
                         applyTracker,
                         loop.clock(),
                         loop.metrics());
+        StateHasher hasher = machine.stateHasher();
+        if (hasher != null) {
+            StateHashing hashing =
+                    new StateHashing(
+                            hasher,
+                            applier,
+                            snapshotLoop,
+                            loop.threadSafeTimer,
+                            loop.shared().hashing(),
+                            loop.clock(),
+                            handle.log(),
+                            applyTracker::hashed);
+            applier.hashWith(hashing);
+            comparisons = new ComparisonSchedule(core, hashing, this::step);
+        }
         this.snapshots =
                 new ReplicaSnapshots(
                         group,
@@ -462,6 +482,9 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         if (!connected && meter != null) {
             meter.disconnected(peer);
         }
+        if (connected && comparisons != null) {
+            comparisons.peerConnected();
+        }
         step(connected ? new Event.Connected(peer) : new Event.Disconnected(peer));
     }
 
@@ -696,6 +719,9 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
                 }
                 requests.offerReads(now);
             }
+            if (comparisons != null && core.role() == Role.LEADER) {
+                comparisons.drain(now, options);
+            }
         } catch (Throwable e) {
             haltOnBug(e);
         }
@@ -772,6 +798,9 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         long deadline = Math.min(wakeNanos, requestDeadlineNanos);
         if (leads() && sessionExpiry != null) {
             deadline = Math.min(deadline, sessionExpiry.deadlineNanos());
+        }
+        if (comparisons != null && core.role() == Role.LEADER) {
+            deadline = Math.min(deadline, comparisons.deadlineNanos());
         }
         timer.setFor(deadline, leads() && deadline == wakeNanos);
     }

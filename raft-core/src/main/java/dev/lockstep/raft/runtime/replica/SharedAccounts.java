@@ -1,21 +1,26 @@
 package dev.lockstep.raft.runtime.replica;
 
+import dev.lockstep.raft.runtime.apply.HashBudget;
 import dev.lockstep.raft.runtime.snapshot.SnapshotMemory;
 import dev.lockstep.raft.runtime.subscription.EventMemory;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 
 /**
- * The parts of the memory budget that all groups of a host use together.
+ * The budgets that all groups of a host use together.
  *
  * @param heldMessages the messages that wait for a sync
  */
 record SharedAccounts(
-        EventMemory events, SnapshotMemory snapshots, MemoryBudget.Account heldMessages) {
+        EventMemory events,
+        SnapshotMemory snapshots,
+        MemoryBudget.Account heldMessages,
+        HashBudget hashing) {
     SharedAccounts(MemoryBudget budget) {
         this(
                 new EventMemory(budget),
                 new SnapshotMemory(budget),
-                budget.account(MemoryUse.OUTGOING));
+                budget.account(MemoryUse.OUTGOING),
+                HashBudget.ofHost());
     }
 }

@@ -8,6 +8,7 @@ import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.testkit.safety.GroupRecord;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -76,6 +77,11 @@ final class WatchedDurableMachine implements DurableStateMachine {
     @Override
     public Payload apply(Command command, EventSink events) {
         return watched.apply(command, events);
+    }
+
+    @Override
+    public @Nullable StateHasher stateHasher() {
+        return watched.stateHasher();
     }
 
     @Override

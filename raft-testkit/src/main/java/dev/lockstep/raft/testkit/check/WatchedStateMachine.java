@@ -6,6 +6,7 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.diagnosis.Output;
 import dev.lockstep.raft.testkit.safety.GroupRecord;
@@ -41,6 +42,11 @@ final class WatchedStateMachine implements StateMachine {
         Output output = Output.of(machine, command, events);
         checker.breachIfAny(record.answered(node, command.position(), output));
         return output.result();
+    }
+
+    @Override
+    public @Nullable StateHasher stateHasher() {
+        return machine.stateHasher();
     }
 
     @Override

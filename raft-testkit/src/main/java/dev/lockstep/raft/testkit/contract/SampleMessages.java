@@ -101,6 +101,11 @@ final class SampleMessages {
                         List.of(),
                         FoundingState.Commands.SOME,
                         FoundingState.Topic.UNOPENED),
+                new StateReport(TERM, new StateHash(INDEX, -ID, ID, false, 0, -7, -5)),
+                new StateVerdict(
+                        TERM,
+                        StateHash.Part.MACHINE,
+                        new StateHash(INDEX, -ID, ID, false, 0, -7, -5)),
                 new FoundingState(
                         founders, Samples.FOUNDING.completed(), true, List.of(Samples.N2)),
                 new ForwardProposal(

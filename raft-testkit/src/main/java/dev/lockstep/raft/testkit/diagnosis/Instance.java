@@ -6,6 +6,7 @@ import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -98,6 +99,11 @@ final class Instance implements StateMachine {
                 prepared.close();
             }
         };
+    }
+
+    @Override
+    public @Nullable StateHasher stateHasher() {
+        return machine.stateHasher();
     }
 
     @Override

@@ -5,6 +5,7 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -41,6 +42,11 @@ class FlippableMachine implements StateMachine {
     @Override
     public Payload apply(Command command, EventSink events) {
         return machine.apply(command, events);
+    }
+
+    @Override
+    public @Nullable StateHasher stateHasher() {
+        return machine.stateHasher();
     }
 
     @Override

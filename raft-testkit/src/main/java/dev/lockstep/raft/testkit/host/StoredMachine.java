@@ -7,6 +7,7 @@ import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -81,6 +82,11 @@ public final class StoredMachine implements DurableStateMachine {
         byte[] state = in.readAllBytes();
         machine.restore(new DataInputStream(new ByteArrayInputStream(state)));
         restored = Payload.wrap(state);
+    }
+
+    @Override
+    public @Nullable StateHasher stateHasher() {
+        return machine.stateHasher();
     }
 
     @Override

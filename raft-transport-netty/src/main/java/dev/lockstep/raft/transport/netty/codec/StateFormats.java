@@ -33,6 +33,8 @@ final class StateFormats {
                                 .setSessions(m.hash().sessions())
                                 .setOffered(m.hash().offered())
                                 .setMachine(m.hash().machine())
+                                .setScheme(m.hash().scheme())
+                                .setSchemeHash(m.hash().schemeHash())
                                 .build(),
                 w ->
                         new StateReport(
@@ -42,7 +44,9 @@ final class StateFormats {
                                         w.getLog(),
                                         w.getSessions(),
                                         w.getOffered(),
-                                        w.getMachine())));
+                                        w.getMachine(),
+                                        w.getScheme(),
+                                        w.getSchemeHash())));
         // The generated parser truncates an enum to 32 bits, which can make an unknown part known.
         formats.add(
                 Wire.Envelope.STATE_VERDICT_FIELD_NUMBER,
@@ -57,6 +61,8 @@ final class StateFormats {
                                         .setSessions(m.agreed().sessions())
                                         .setOffered(m.agreed().offered())
                                         .setMachine(m.agreed().machine())
+                                        .setScheme(m.agreed().scheme())
+                                        .setSchemeHash(m.agreed().schemeHash())
                                         .setPartValue(code(m.part()))
                                         .build(),
                         new FieldReader(
@@ -66,12 +72,21 @@ final class StateFormats {
                                 WIRETYPE_FIXED64,
                                 WIRETYPE_VARINT,
                                 WIRETYPE_FIXED64,
-                                WIRETYPE_VARINT),
+                                WIRETYPE_VARINT,
+                                WIRETYPE_FIXED64,
+                                WIRETYPE_FIXED64),
                         in -> new StateVerdict(in.number(1), part(in.number(7)), hash(in))));
     }
 
     private static StateHash hash(FieldReader in) {
-        return new StateHash(in.number(2), in.number(3), in.number(4), in.flag(5), in.number(6));
+        return new StateHash(
+                in.number(2),
+                in.number(3),
+                in.number(4),
+                in.flag(5),
+                in.number(6),
+                in.number(8),
+                in.number(9));
     }
 
     private static int code(StateHash.Part part) {

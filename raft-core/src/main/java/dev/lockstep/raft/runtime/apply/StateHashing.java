@@ -1,0 +1,152 @@
+package dev.lockstep.raft.runtime.apply;
+
+import dev.lockstep.raft.model.StateHash;
+import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.loop.Throwables;
+import dev.lockstep.raft.runtime.monitor.GroupLogger;
+import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.StateHasher;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Runs a replica's {@link StateHasher}: the capture on the apply queue, and the hash on another
+ * thread. One runs at a time, within the replica's {@link HashBudget}. A request that comes too
+ * early is served later if no entry has followed it, so the last one of a replayed log counts.
+ *
+ * <p>Confined to the apply queue unless noted.
+ */
+public final class StateHashing {
+    private static final Logger LOG = Loggers.of(StateHashing.class);
+
+    private final StateHasher hasher;
+    private final Applier applier;
+    private final Executor worker;
+    private final ObjLongConsumer<Runnable> timer;
+    private final HashBudget hostBudget;
+    private final HashBudget ownBudget = HashBudget.ofReplica();
+    private final Clock clock;
+    private final GroupLogger log;
+    private final Consumer<StateHash> hashed;
+
+    /** What the host's budget has been charged for hashes that have not run yet. */
+    private final AtomicLong reservedNanos = new AtomicLong();
+
+    private volatile long lastCostNanos;
+
+    /** Whether a hash is running, or waits for the budget. */
+    private volatile boolean busy;
+
+    private @Nullable StateHash postponed;
+    private volatile boolean hasWarned;
+
+    /**
+     * Creates the hashing of one replica.
+     *
+     * @param timer runs a task after a delay in nanoseconds; thread-safe
+     * @param hashed receives each result, on any thread
+     */
+    public StateHashing(
+            StateHasher hasher,
+            Applier applier,
+            Executor worker,
+            ObjLongConsumer<Runnable> timer,
+            HashBudget hostBudget,
+            Clock clock,
+            GroupLogger log,
+            Consumer<StateHash> hashed) {
+        this.hasher = hasher;
+        this.applier = applier;
+        this.worker = worker;
+        this.timer = timer;
+        this.hostBudget = hostBudget;
+        this.clock = clock;
+        this.log = log;
+        this.hashed = hashed;
+    }
+
+    /** Returns whether a request would have to wait for an earlier one. Thread-safe. */
+    public boolean isBusy() {
+        return busy;
+    }
+
+    /**
+     * Reserves the host's budget for another hash, and returns when it may start. Groups thus take
+     * turns in the order of their requests. Thread-safe.
+     */
+    public long reserve(long nowNanos) {
+        long estimateNanos = lastCostNanos;
+        return hostBudget.charge(nowNanos, estimateNanos - reservedNanos.getAndSet(estimateNanos));
+    }
+
+    /** Adds the hash of the current state to those of the log and sessions at the same index. */
+    void request(StateHash library) {
+        postponed = busy ? library : null;
+        if (busy) {
+            return;
+        }
+        busy = true;
+        long startNanos = clock.nanoTime();
+        long delayNanos = ownBudget.nextNanos(startNanos) - startNanos;
+        if (delayNanos > 0) {
+            postponed = library;
+            timer.accept(() -> applier.afterAll(this::resume), delayNanos);
+            return;
+        }
+        try {
+            LongSupplier captured = hasher.capture();
+            long captureNanos = clock.nanoTime() - startNanos;
+            worker.execute(() -> compute(library, captured, captureNanos));
+        } catch (Throwable e) { // as for a snapshot, no state has changed
+            warn(e);
+            finish(clock.nanoTime() - startNanos);
+        }
+    }
+
+    /** Runs on the worker. */
+    private void compute(StateHash library, LongSupplier captured, long captureNanos) {
+        long startNanos = clock.nanoTime();
+        try {
+            if (applier.isRunning()) {
+                hashed.accept(library.withScheme(hasher.scheme(), captured.getAsLong()));
+            }
+        } catch (Throwable e) {
+            warn(e);
+        }
+        finish(captureNanos + clock.nanoTime() - startNanos);
+    }
+
+    private void finish(long costNanos) {
+        long nowNanos = clock.nanoTime();
+        lastCostNanos = costNanos;
+        long unusedOwn = ownBudget.charge(nowNanos, costNanos);
+        long unusedHost = hostBudget.charge(nowNanos, costNanos - reservedNanos.getAndSet(0));
+        applier.afterAll(this::resume);
+    }
+
+    private void resume() {
+        busy = false;
+        StateHash waiting = postponed;
+        postponed = null;
+        if (waiting != null && applier.isRunning() && waiting.index() == applier.appliedIndex()) {
+            applier.longStepStarted();
+            request(waiting);
+        }
+    }
+
+    private void warn(Throwable failure) {
+        if (!hasWarned) {
+            hasWarned = true;
+            log.warn(
+                    LOG,
+                    "The state could not be hashed, so a difference from other replicas may go"
+                            + " unnoticed. No data is lost, and the next comparison tries again: {}",
+                    Throwables.text(failure));
+        }
+    }
+}
