@@ -3,6 +3,7 @@ package dev.lockstep.raft.node;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.PreparedQuery;
@@ -17,7 +18,9 @@ import org.jspecify.annotations.Nullable;
  * {@link DurableStateMachine}.
  *
  * <p>Proposing a command that the receiving host cannot decode fails with {@link NotDone} ({@code
- * REFUSED}). A replica that cannot decode a committed command halts until it is upgraded.
+ * REFUSED}). So does one that another member cannot decode, if the codec has a {@link
+ * Codec#commandSchema}. A replica that cannot decode a committed command halts until it is
+ * upgraded.
  *
  * @param <C> the type of commands
  * @param <Q> the type of queries
@@ -69,7 +72,37 @@ public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachi
 
     @Override
     public final void validateProposal(Payload command) {
-        C unused = decode(command);
+        C decoded = decode(command);
+        try {
+            validateProposed(decoded);
+        } catch (NotDone explained) {
+            throw explained;
+        } catch (Exception e) { // other JVM languages can throw checked exceptions
+            String reason = e.getMessage() == null ? e.toString() : e.getMessage();
+            NotDone refusal =
+                    new NotDone(
+                            NotDone.Reason.REFUSED,
+                            "the command is invalid: " + reason + "; nothing was done");
+            refusal.initCause(e);
+            throw refusal;
+        }
+    }
+
+    /**
+     * Checks a command when it is proposed. If this method throws, the proposal fails with {@link
+     * NotDone} ({@code REFUSED}) and the exception's message. The default accepts every command.
+     *
+     * <p>Unlike a record's constructor, it never runs for a command that is already in the log, so
+     * it may read the clock, and a later release may make it stricter. <b>It runs on any thread,
+     * concurrently with all other methods, so it must not use the state.</b> It must be fast and
+     * must not block.
+     */
+    protected void validateProposed(C command) {}
+
+    /** Returns the schema of the command codec. */
+    @Override
+    public @Nullable CommandSchema commandSchema() {
+        return codecs.commands().commandSchema();
     }
 
     /** Evaluates a query without modifying the state. An exception fails only this read. */

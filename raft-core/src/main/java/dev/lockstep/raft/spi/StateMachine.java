@@ -68,6 +68,16 @@ public interface StateMachine {
     default void validateProposal(Payload command) {}
 
     /**
+     * Returns the schema of the commands that this release can decode, or {@code null} (the
+     * default) if there is none. With a schema, a command that another member cannot decode fails
+     * with {@code NotDone} ({@code REFUSED}). Called once, on any thread, when the group is opened.
+     * A wrapper around another state machine must forward this method.
+     */
+    default @Nullable CommandSchema commandSchema() {
+        return null;
+    }
+
+    /**
      * Returns whether a command should be accepted although the host is overloaded, such as the
      * renewal of a lease. Such commands have a small allowance of their own, and fail with {@code
      * Overloaded} beyond it. The default is false. A wrapper around another state machine should
