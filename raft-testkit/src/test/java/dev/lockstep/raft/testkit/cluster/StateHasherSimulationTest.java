@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -31,6 +32,7 @@ class StateHasherSimulationTest {
     private final List<String> alarms = new ArrayList<>();
     private final List<Counter> machines = new ArrayList<>();
     private RaftCluster cluster;
+    private Consumer<Duration> sleeper;
     private int quiescent;
 
     // The release that the next replica runs. Scheme 0 has only stateHash.
@@ -90,7 +92,7 @@ class StateHasherSimulationTest {
                 throw new IllegalStateException("no hash");
             }
             if (!ownCost.isZero()) {
-                cluster.sleeper().accept(ownCost);
+                sleeper.accept(ownCost);
             }
             capturedCount = count;
             long hash = count * ownScheme;
@@ -126,6 +128,7 @@ class StateHasherSimulationTest {
                                                 alarms.add(node + " " + fault.code());
                                             }
                                         });
+        sleeper = cluster.sleeper();
         ReplicatedGroup<Counter> group = cluster.open("g", this::newCounter);
         group.onLeader().propose(ONE).join();
         pass(5);
@@ -268,9 +271,9 @@ class StateHasherSimulationTest {
             group.onLeader().propose(ONE).join();
             pass(2);
         }
-        captureCost = Duration.ofMillis(500);
+        captureCost = Duration.ofSeconds(3);
         cluster.start(node);
-        pass(60);
+        pass(120);
         assertThat(machines.get(3).captures).isBetween(2, 4);
         assertThat(machines.get(3).capturedCount).isEqualTo(61);
         assertThat(alarms).isEmpty();
