@@ -3,9 +3,12 @@ package dev.lockstep.raft.jackson;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.TypedStateMachine;
 import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateHasher;
+import dev.lockstep.raft.spi.StateMachine;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A state machine whose state is a record. A subclass implements {@code apply} and {@code read},
@@ -25,6 +28,7 @@ import java.util.Objects;
  */
 public abstract class JsonStateMachine<S, C, Q, R> extends TypedStateMachine<C, Q, R> {
     private final JsonFormat<S> format;
+    private final JsonState<S> stored;
     private S state;
 
     /**
@@ -39,6 +43,7 @@ public abstract class JsonStateMachine<S, C, Q, R> extends TypedStateMachine<C, 
         super(codecs);
         this.format = new JsonFormat<>(stateType, Purpose.STATE, JsonCodecs.valueTypesOf(codecs));
         this.state = format.copy(Objects.requireNonNull(initial, "initial"));
+        this.stored = new JsonState<>(format, this::state);
     }
 
     /** Returns the current state. Do not keep it in a field: a restore replaces it. */
@@ -52,13 +57,27 @@ public abstract class JsonStateMachine<S, C, Q, R> extends TypedStateMachine<C, 
     }
 
     /**
-     * Copies the state's collections and arrays, sharing its immutable values. The returned source
-     * streams the copy as JSON.
+     * Captures the contents of the state's collections and arrays, sharing its immutable values.
+     * The returned source streams them as JSON.
      */
     @Override
     public SnapshotSource snapshot() {
-        S captured = format.copy(state);
-        return out -> format.write(captured, out);
+        return stored.snapshot();
+    }
+
+    /**
+     * Returns a hasher of {@link #state}, with which replicas compare their states, or {@code null}
+     * if the subclass overrides {@link #stateHash}. Override it to return {@code null} to turn the
+     * comparison off.
+     */
+    @Override
+    public @Nullable StateHasher stateHasher() {
+        try {
+            Class<?> hashing = getClass().getMethod("stateHash").getDeclaringClass();
+            return hashing.equals(StateMachine.class) ? stored : null;
+        } catch (NoSuchMethodException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     @Override

@@ -1,0 +1,54 @@
+package dev.lockstep.raft.jackson;
+
+import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateHasher;
+import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/** Snapshots and hashes a state. Both capture it on the apply thread and do the rest elsewhere. */
+final class JsonState<S> implements StateHasher {
+    private final JsonFormat<S> format;
+    private final Supplier<S> state;
+    private final List<Layout> layouts;
+    private final long scheme;
+    private final StateAudit audit = new StateAudit();
+
+    JsonState(JsonFormat<S> format, Supplier<S> state) {
+        this.format = format;
+        this.state = state;
+        this.layouts = Layout.allOf(format.shape());
+        this.scheme = StateDigest.scheme(layouts.get(0));
+    }
+
+    @SuppressWarnings("unchecked") // the capture is that of an S
+    SnapshotSource snapshot() {
+        Capture capture = Capturer.capture(layouts.get(0), state.get());
+        return out -> {
+            try {
+                audit.check(capture);
+                format.write((S) Rebuilder.state(capture), out);
+            } catch (StackOverflowError e) {
+                throw Capturer.tooDeep();
+            }
+        };
+    }
+
+    @Override
+    public long scheme() {
+        return scheme;
+    }
+
+    @Override
+    public LongSupplier capture() {
+        Capture capture = Capturer.capture(layouts.get(0), state.get());
+        return () -> {
+            try {
+                audit.check(capture);
+                return StateDigest.of(layouts, capture);
+            } catch (StackOverflowError e) {
+                throw Capturer.tooDeep();
+            }
+        };
+    }
+}

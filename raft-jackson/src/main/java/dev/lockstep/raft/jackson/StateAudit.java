@@ -1,0 +1,201 @@
+package dev.lockstep.raft.jackson;
+
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.ObjIntConsumer;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds what a snapshot cannot restore faithfully, and reports it once for each place in the
+ * state's types. These are only warnings, because the logic may never depend on the difference.
+ * This class is thread-safe, and reads only what a {@link Capture} has fixed.
+ */
+final class StateAudit {
+    private static final Logger LOG = LoggerFactory.getLogger(JsonStateMachine.class);
+
+    /** No method tells whether a collection can be modified, but libraries name them alike. */
+    private static final Pattern READ_ONLY_NAME =
+            Pattern.compile("Immutable|Unmodifiable|Empty|Singleton|CopiesList|Persistent");
+
+    private static final ClassValue<Boolean> READ_ONLY =
+            new ClassValue<>() {
+                @Override
+                protected Boolean computeValue(Class<?> type) {
+                    return READ_ONLY_NAME.matcher(type.getName()).find();
+                }
+            };
+
+    private record Place(Layout layout, boolean heldTwice) {}
+
+    private final Map<Place, String> findings = new LinkedHashMap<>();
+
+    /** Returns the warnings so far. */
+    synchronized List<String> findings() {
+        return List.copyOf(findings.values());
+    }
+
+    void check(Capture capture) {
+        // An identity map of all collections would need several times the heap of the capture, so
+        // a first pass finds the few identity hashes that occur twice.
+        IntStream.Builder identities = IntStream.builder();
+        Set<Layout> hashed = new HashSet<>();
+        visitAll(
+                capture,
+                (layout, slot) -> {
+                    if (layout.isKeyed()
+                            && !hashed.contains(layout)
+                            && isHashTable(capture, layout, slot)) {
+                        hashed.add(layout);
+                        report(new Place(layout, false), () -> hashTable(capture, slot));
+                    }
+                    if (isModifiable(capture, slot)) {
+                        identities.add(System.identityHashCode(capture.value(slot)));
+                    }
+                });
+        int[] sorted = identities.build().toArray();
+        Arrays.sort(sorted);
+        int[] repeated =
+                IntStream.range(1, sorted.length)
+                        .filter(i -> sorted[i] == sorted[i - 1])
+                        .map(i -> sorted[i])
+                        .toArray();
+        if (repeated.length > 0) {
+            findHeldTwice(capture, repeated);
+        }
+    }
+
+    private void findHeldTwice(Capture capture, int[] identities) {
+        IdentityHashMap<Object, Integer> first = new IdentityHashMap<>();
+        visitAll(
+                capture,
+                (layout, slot) -> {
+                    Object value = capture.original(slot);
+                    if (isModifiable(capture, slot)
+                            && Arrays.binarySearch(identities, System.identityHashCode(value))
+                                    >= 0) {
+                        Integer other = first.putIfAbsent(value, slot);
+                        if (other != null) {
+                            report(new Place(layout, true), () -> heldTwice(capture, other, slot));
+                        }
+                    }
+                });
+    }
+
+    private synchronized void report(Place place, Supplier<String> warning) {
+        if (!findings.containsKey(place)) {
+            String text = warning.get();
+            findings.put(place, text);
+            LOG.warn("{}", text);
+        }
+    }
+
+    private static String hashTable(Capture capture, int slot) {
+        return StatePath.of(capture, slot)
+                + " is a hash table ("
+                + capture.original(slot).getClass().getName()
+                + "), whose order a snapshot does not keep. If apply depends on that order, a"
+                + " restored replica diverges. Create a tree or linked set or map instead";
+    }
+
+    private static String heldTwice(Capture capture, int first, int second) {
+        String path = StatePath.of(capture, first);
+        return (first == second
+                        ? path + " is held twice, as part of a shared collection"
+                        : StatePath.of(capture, second) + " is the same object as " + path)
+                + ", but a snapshot restores two. If apply modifies it, a restored replica"
+                + " diverges. Store a copy, or an immutable collection";
+    }
+
+    private static boolean isModifiable(Capture capture, int slot) {
+        Object value = capture.original(slot);
+        if (value instanceof byte[] bytes) {
+            return bytes.length > 0;
+        }
+        return (value instanceof Collection<?> || value instanceof Map<?, ?>)
+                && !READ_ONLY.get(value.getClass());
+    }
+
+    private static boolean isHashTable(Capture capture, Layout layout, int slot) {
+        Object value = capture.original(slot);
+        if (capture.isConstant(slot)) {
+            return (value instanceof Map<?, ?> map ? map.size() : ((Set<?>) value).size()) > 1;
+        }
+        if (capture.resolve(slot) != slot
+                || capture.order(slot) != Order.CANONICAL
+                || value instanceof LazilyOrdered
+                || value instanceof EnumMap<?, ?>
+                || value instanceof EnumSet<?>) {
+            return false;
+        }
+        if (value instanceof HashMap<?, ?> || value instanceof HashSet<?>) {
+            return true;
+        }
+        if (Capturer.isImmutable(value.getClass())) {
+            return capture.count(layout, slot) > 1;
+        }
+        // A view hides what it wraps. It is harmless while it has the order of a restored one.
+        return !layout.parts[0].mutable && !isSorted(capture, layout, slot);
+    }
+
+    private static boolean isSorted(Capture capture, Layout layout, int slot) {
+        int previous = -1;
+        for (int at = Capture.firstItem(layout, slot); at < capture.next(slot); ) {
+            if (previous >= 0
+                    && layout.parts[0].shape.compare(capture.value(previous), capture.value(at))
+                            > 0) {
+                return false;
+            }
+            previous = at;
+            at = layout.kind == Layout.Kind.MAP ? capture.next(at + 1) : at + 1;
+        }
+        return true;
+    }
+
+    /** Visits the slots of all collections and arrays. */
+    private static void visitAll(Capture capture, ObjIntConsumer<Layout> visitor) {
+        visit(capture, capture.root, 0, new HashSet<>(), visitor);
+    }
+
+    private static void visit(
+            Capture capture,
+            Layout declared,
+            int slot,
+            Set<Integer> followed,
+            ObjIntConsumer<Layout> visitor) {
+        if (!declared.mutable || capture.value(slot) == null) {
+            return;
+        }
+        Layout layout = declared.of(capture.value(slot));
+        if (layout.isCollection() || layout.kind == Layout.Kind.COPIED) {
+            visitor.accept(layout, slot);
+        }
+        int start = capture.resolve(slot);
+        // One more visit shows all that a shared read-only collection makes the state hold twice.
+        if (layout.kind == Layout.Kind.COPIED
+                || (start != slot && (isModifiable(capture, slot) || !followed.add(start)))) {
+            return;
+        }
+        int at = Capture.firstItem(layout, start);
+        for (int end = capture.next(start); at < end; ) {
+            for (Layout part : layout.parts) {
+                if (part.mutable || layout.kind != Layout.Kind.RECORD) {
+                    visit(capture, part, at, followed, visitor);
+                    at = capture.next(at);
+                }
+            }
+        }
+    }
+}
