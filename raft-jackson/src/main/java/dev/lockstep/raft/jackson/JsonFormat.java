@@ -11,16 +11,19 @@ import com.fasterxml.jackson.core.StreamWriteConstraints;
 import com.fasterxml.jackson.core.StreamWriteFeature;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.spi.DescribedFormat;
+import dev.lockstep.raft.spi.FormatChange;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 
 /** Writes and reads whole JSON documents of one type. This class is thread-safe. */
-final class JsonFormat<T> implements Codec<T> {
+final class JsonFormat<T> implements Codec<T>, DescribedFormat {
     /** Requests nest less deeply than the state, so that a snapshot can hold any of them. */
     private static final JsonFactory REQUESTS = factory(100, 1000);
 
@@ -50,6 +53,26 @@ final class JsonFormat<T> implements Codec<T> {
 
     List<ValueType<?>> valueTypes() {
         return valueTypes;
+    }
+
+    @Override
+    public String formatDescription() {
+        return Outline.describe(documents());
+    }
+
+    @Override
+    public List<FormatChange> formatChangesSince(String description) {
+        return FormatChanges.since(description, documents());
+    }
+
+    Map<String, Shape> documents() {
+        return Map.of(
+                switch (purpose) {
+                    case REQUEST -> "command";
+                    case RESULT -> "result";
+                    case STATE -> "state";
+                },
+                shape);
     }
 
     /** Sets every limit, since an application can change Jackson's defaults for the whole JVM. */

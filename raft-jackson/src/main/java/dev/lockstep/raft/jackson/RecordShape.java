@@ -82,8 +82,13 @@ final class RecordShape extends Shape {
         if (!constructor.trySetAccessible()) {
             throw notOpen();
         }
+        JacksonAnnotations.inspect(type).forEach(positions::put);
         sorted.addAll(declared);
         sorted.sort(Comparator.comparing(Component::name));
+    }
+
+    StoredNames<Integer> names() {
+        return positions;
     }
 
     Class<?> type() {

@@ -153,6 +153,7 @@ final class ScalarShape<T> extends Shape {
 
     /** Returns the shape of an enum, which is stored by name and ordered as in an EnumSet. */
     static <T> Shape ofEnum(Class<T> type) {
+        var unused = JacksonAnnotations.inspect(type);
         StoredNames<T> constants = new StoredNames<>("constant", type);
         Map<T, String> names = new HashMap<>();
         for (T constant : type.getEnumConstants()) {
@@ -202,6 +203,18 @@ final class ScalarShape<T> extends Shape {
     String text(Object value) {
         // The logic can see how a URI is spelled, so the state keeps the spelling.
         return type == URI.class ? value.toString() : format.apply(type.cast(value));
+    }
+
+    boolean isValueType() {
+        return syntax == Syntax.CHECKED_STRING && type != URI.class;
+    }
+
+    @Nullable T parseOrNull(String text) {
+        try {
+            return parse.apply(text);
+        } catch (RuntimeException invalid) {
+            return null;
+        }
     }
 
     private static Character character(String text) {

@@ -33,6 +33,10 @@ final class SealedShape extends Shape {
         }
     }
 
+    StoredNames<Shape> names() {
+        return byName;
+    }
+
     Map<Class<?>, Subtype> subtypes() {
         return byClass;
     }

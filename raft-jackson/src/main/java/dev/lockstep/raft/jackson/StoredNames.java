@@ -7,6 +7,7 @@ import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** The stored names of an interface's subtypes, a record's components or an enum's constants. */
 final class StoredNames<T> {
@@ -43,7 +44,8 @@ final class StoredNames<T> {
         return name;
     }
 
-    private void put(String name, T member) {
+    /** Registers a name that is read. */
+    void put(String name, T member) {
         T other = members.putIfAbsent(name, member);
         if (other != null && !other.equals(member)) {
             throw new IllegalArgumentException(
@@ -54,6 +56,10 @@ final class StoredNames<T> {
                             + name
                             + "\". Give the newer one another name, with @JsonTypeName on a type or @JsonProperty on a component or constant");
         }
+    }
+
+    @Nullable T find(String name) {
+        return members.get(name);
     }
 
     T get(String name) {

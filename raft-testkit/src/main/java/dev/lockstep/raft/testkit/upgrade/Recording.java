@@ -10,6 +10,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * The behavior of one release: commands applied to a new instance, then queries, a snapshot, and
@@ -17,6 +19,7 @@ import java.util.List;
  *
  * <pre>
  * lockstep-recording 1
+ * [format NAME DESCRIPTION]...
  * command COMMAND RESULT [TOPIC DATA]...
  * query QUERY RESULT
  * snapshot BYTES
@@ -27,7 +30,12 @@ import java.util.List;
  * <p>Fields are percent-encoded, and an empty field is a lone {@code %}. A change of line endings
  * or trailing spaces therefore alters no data.
  */
-record Recording(List<Call> before, List<Call> queries, Payload snapshot, List<Call> after) {
+record Recording(
+        Map<String, String> formats,
+        List<Call> before,
+        List<Call> queries,
+        Payload snapshot,
+        List<Call> after) {
     private static final String HEADER = "lockstep-recording 1";
     private static final String END = "end";
 
@@ -36,6 +44,10 @@ record Recording(List<Call> before, List<Call> queries, Payload snapshot, List<C
 
     String format() {
         StringBuilder text = new StringBuilder(HEADER).append('\n');
+        formats.forEach(
+                (name, description) ->
+                        text.append(
+                                "format " + name + " " + escape(Payload.of(description)) + "\n"));
         before.forEach(call -> append(text, "command", call));
         queries.forEach(call -> append(text, "query", call));
         text.append("snapshot ").append(escape(snapshot)).append('\n');
@@ -48,6 +60,7 @@ record Recording(List<Call> before, List<Call> queries, Payload snapshot, List<C
         List<String> lines = text.strip().lines().map(String::strip).toList();
         require(!lines.isEmpty() && lines.get(0).equals(HEADER), "it must begin with " + HEADER);
         require(lines.get(lines.size() - 1).equals(END), "it is truncated");
+        Map<String, String> formats = new TreeMap<>();
         List<Call> before = new ArrayList<>();
         List<Call> queries = new ArrayList<>();
         List<Payload> snapshots = new ArrayList<>();
@@ -59,6 +72,8 @@ record Recording(List<Call> before, List<Call> queries, Payload snapshot, List<C
                 (snapshots.isEmpty() ? before : after).add(call(fields));
             } else if (words[0].equals("query") && fields.size() == 2) {
                 queries.add(call(fields));
+            } else if (words[0].equals("format") && fields.size() == 2) {
+                formats.put(fields.get(0).asString(), fields.get(1).asString());
             } else {
                 require(
                         words[0].equals("snapshot") && fields.size() == 1,
@@ -67,7 +82,7 @@ record Recording(List<Call> before, List<Call> queries, Payload snapshot, List<C
             }
         }
         require(!before.isEmpty() && snapshots.size() == 1, "it needs commands and one snapshot");
-        return new Recording(before, queries, snapshots.get(0), after);
+        return new Recording(formats, before, queries, snapshots.get(0), after);
     }
 
     private static Call call(List<Payload> fields) {

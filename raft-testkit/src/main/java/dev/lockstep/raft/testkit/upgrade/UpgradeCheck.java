@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
+import dev.lockstep.raft.spi.DescribedFormat;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.upgrade.Recording.Call;
 import java.io.IOException;
@@ -25,8 +26,10 @@ import java.util.stream.Stream;
  * Checks that a state machine still reads the commands and snapshots of earlier releases. Call
  * {@link #record} once per release and commit the file; call {@link #verify} in every build.
  *
- * <p>The check sees only what the samples store. Include every kind of command, and give each field
- * a distinct value that is not its default. This class is not thread-safe.
+ * <p>Include every kind of command in the samples, and give each field a distinct value that is not
+ * its default. If the state machine or a codec is a {@link DescribedFormat}, as those for JSON are,
+ * the check also compares their types, including those that no sample covers. This class is not
+ * thread-safe.
  *
  * @param <C> the type of commands
  * @param <Q> the type of queries
@@ -90,7 +93,7 @@ public final class UpgradeCheck<C, Q> {
      * bytes. Use this after dropping a field on purpose or changing a binary format, and for
      * snapshots whose bytes vary. The release's recording must contain queries. Never use it to
      * accept a changed effect of a command: it also skips the comparison of the replayed with the
-     * restored state.
+     * restored state. A {@link DescribedFormat} must still read omitted values as before.
      */
     public UpgradeCheck<C, Q> allowFormatChange(String release) {
         changedFormats.add(fileName(release));
@@ -115,11 +118,18 @@ public final class UpgradeCheck<C, Q> {
             throw new IllegalStateException(
                     file + " exists and was kept. Delete it only if that release never shipped.");
         }
-        Replica replica = new Replica(factory.get());
+        StateMachine machine = factory.get();
+        Replica replica = new Replica(machine);
         List<Call> before = applyCommands(replica);
         List<Call> answers = queries.stream().map(q -> new Call(q, replica.query(q))).toList();
         Payload snapshot = replica.snapshot();
-        Recording recording = new Recording(before, answers, snapshot, applyCommands(replica));
+        Recording recording =
+                new Recording(
+                        new Formats(machine, codecs).descriptions(),
+                        before,
+                        answers,
+                        snapshot,
+                        applyCommands(replica));
         check(file, recording, "was not written, because the current code cannot reproduce it");
         try {
             Files.createDirectories(directory);

@@ -25,7 +25,8 @@ record Verification(
 
     /** Throws an {@link AssertionError} at the first difference. */
     void run() {
-        Replica replayed = new Replica(factory.get());
+        StateMachine machine = factory.get();
+        Replica replayed = new Replica(machine);
         apply(replayed, recording.before(), "in a new instance");
         Payload fromLog = continueFromSnapshotIndex(replayed, "after replaying the commands");
 
@@ -38,6 +39,7 @@ record Verification(
             // State that no snapshot holds shows only in the effect of later commands.
             requireSameState(replayed.snapshot(), restored.snapshot());
         }
+        new Formats(machine, codecs).requireCompatible(recording.formats(), !comparesValues);
     }
 
     private static void requireSameState(Payload fromLog, Payload fromSnapshot) {

@@ -1,0 +1,257 @@
+package dev.lockstep.raft.jackson;
+
+import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonTypeName;
+import java.lang.annotation.Annotation;
+import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Executable;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.lang.reflect.Parameter;
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Inspects the Jackson annotations of a record or enum beyond those of {@link StoredNames}. It
+ * finds names on accessors and constructor parameters, and warns of everything that has no effect.
+ * Such names are read but never written, because that would change the bytes of existing programs.
+ */
+final class JacksonAnnotations {
+    private static final Logger LOG = LoggerFactory.getLogger(JsonCodecs.class);
+
+    /** One type is part of many codecs and groups, and is reported for the first. */
+    private static final ClassValue<AtomicBoolean> REPORTED =
+            new ClassValue<>() {
+                @Override
+                protected AtomicBoolean computeValue(Class<?> type) {
+                    return new AtomicBoolean();
+                }
+            };
+
+    private final Class<?> type;
+
+    /** The Java names of the components, in declared order. */
+    private final List<String> components;
+
+    private final Map<String, Integer> names = new HashMap<>();
+
+    /** A set, since the compiler copies a component's annotation to three places. */
+    private final Set<String> warnings = new TreeSet<>();
+
+    private JacksonAnnotations(Class<?> type) {
+        this.type = type;
+        this.components =
+                type.isRecord()
+                        ? Stream.of(type.getRecordComponents())
+                                .map(RecordComponent::getName)
+                                .toList()
+                        : List.of();
+    }
+
+    /** Logs a type's warnings once, and returns the position of each readable component name. */
+    static Map<String, Integer> inspect(Class<?> type) {
+        JacksonAnnotations found = new JacksonAnnotations(type);
+        for (int i = 0; i < found.components.size(); i++) {
+            for (String name : found.namesOfComponent(i)) {
+                found.names.put(name, i);
+            }
+        }
+        for (Class<?> owner : withInterfaces(type, new LinkedHashSet<>())) {
+            try {
+                found.inspectMembersOf(owner);
+            } catch (LinkageError e) {
+                // A signature names a class that is absent, which does not prevent storing values.
+                LOG.debug("Cannot inspect the annotations of {}", owner.getName(), e);
+            }
+            if (!found.warnings.isEmpty() && !REPORTED.get(owner).getAndSet(true)) {
+                found.warnings.forEach(LOG::warn);
+            }
+            found.warnings.clear();
+        }
+        return found.names;
+    }
+
+    private static Set<Class<?>> withInterfaces(Class<?> type, Set<Class<?>> found) {
+        if (!type.getName().startsWith("java.") && found.add(type)) {
+            Stream.of(type.getInterfaces()).forEach(parent -> withInterfaces(parent, found));
+        }
+        return found;
+    }
+
+    /** Returns the name that is written, followed by the component's aliases. */
+    private List<String> namesOfComponent(int position) {
+        Field field = Shapes.field(type, components.get(position));
+        JsonProperty property = field.getAnnotation(JsonProperty.class);
+        JsonAlias aliases = field.getAnnotation(JsonAlias.class);
+        List<String> all = new ArrayList<>();
+        all.add(
+                property == null || property.value().isEmpty()
+                        ? field.getName()
+                        : property.value());
+        if (aliases != null) {
+            all.addAll(List.of(aliases.value()));
+        }
+        return all;
+    }
+
+    private void inspectMembersOf(Class<?> owner) {
+        String prefix = owner.getName() + ".";
+        for (Annotation annotation : jacksonAnnotations(owner)) {
+            if (owner.isInterface() || !(annotation instanceof JsonTypeName)) {
+                warnOfNoEffect(annotation, owner.getName());
+            }
+        }
+        for (Field field : owner.getDeclaredFields()) {
+            int position = owner == type ? components.indexOf(field.getName()) : -1;
+            inspect(field, prefix + field.getName(), position, field.isEnumConstant());
+        }
+        for (Map.Entry<String, Executable> member : executablesOf(owner).entrySet()) {
+            Executable executable = member.getValue();
+            String name = executable instanceof Method ? executable.getName() : "";
+            int position = executable.getParameterCount() == 0 ? components.indexOf(name) : -1;
+            String place =
+                    name.isEmpty() ? "a constructor of " + owner.getName() : prefix + name + "()";
+            inspect(executable, position < 0 ? place : prefix + name, position, false);
+            Parameter[] parameters = executable.getParameters();
+            for (int i = 0; i < parameters.length; i++) {
+                int component = componentOf(executable, i);
+                inspect(
+                        parameters[i],
+                        component < 0
+                                ? "parameter " + (i + 1) + " of " + place
+                                : prefix + components.get(component),
+                        component,
+                        false);
+            }
+        }
+    }
+
+    /** Sorts them, so that every JVM resolves two claims to one name alike. */
+    private static Map<String, Executable> executablesOf(Class<?> owner) {
+        Map<String, Executable> sorted = new TreeMap<>();
+        Stream.<Executable>concat(
+                        Stream.of(owner.getDeclaredConstructors()),
+                        Stream.of(owner.getDeclaredMethods()))
+                .filter(executable -> !executable.isSynthetic())
+                .forEach(executable -> sorted.put(executable.toString(), executable));
+        return sorted;
+    }
+
+    /** Returns the component of a canonical constructor's parameter, or -1 for any other. */
+    private int componentOf(Executable executable, int parameter) {
+        boolean canonical =
+                type.isRecord()
+                        && !(executable instanceof Method)
+                        && Arrays.equals(
+                                executable.getParameterTypes(),
+                                Stream.of(type.getRecordComponents())
+                                        .map(RecordComponent::getType)
+                                        .toArray());
+        return canonical ? parameter : -1;
+    }
+
+    private void inspect(AnnotatedElement element, String place, int position, boolean constant) {
+        for (Annotation annotation : jacksonAnnotations(element)) {
+            if (position < 0 && !constant) {
+                warnOfNoEffect(annotation, place);
+            } else if (annotation instanceof JsonProperty property) {
+                warnOfAttributes(property, place);
+                if (!constant && !property.value().isEmpty()) {
+                    addProperty(property.value(), place, position);
+                }
+            } else if (annotation instanceof JsonAlias aliases) {
+                if (!constant) {
+                    Stream.of(aliases.value()).forEach(alias -> addName(alias, place, position));
+                }
+            } else {
+                warnOfNoEffect(annotation, place);
+            }
+        }
+    }
+
+    private void addProperty(String name, String place, int position) {
+        String written = namesOfComponent(position).get(0);
+        if (addName(name, place, position) && !name.equals(written)) {
+            warnings.add(
+                    ("@JsonProperty(\"%s\") on the accessor or constructor parameter of %s is only"
+                                    + " used for reading: the component is written as \"%s\". To write that"
+                                    + " name, move the annotation to the component, and add"
+                                    + " @JsonAlias(\"%3$s\") if data has been stored already")
+                            .formatted(name, place, written));
+        }
+    }
+
+    private boolean addName(String name, String place, int position) {
+        int owner = names.computeIfAbsent(name, unused -> position);
+        if (owner != position) {
+            warnings.add(
+                    ("The name \"%s\" on the accessor or constructor parameter of %s has no effect:"
+                                    + " it is a stored name of the component %s")
+                            .formatted(name, place, components.get(owner)));
+        }
+        return owner == position;
+    }
+
+    private void warnOfAttributes(JsonProperty property, String place) {
+        for (Method attribute : JsonProperty.class.getDeclaredMethods()) {
+            if (!attribute.getName().equals("value")
+                    && !Objects.equals(valueOf(attribute, property), attribute.getDefaultValue())) {
+                warn("The attribute " + attribute.getName() + " of @JsonProperty", place);
+            }
+        }
+    }
+
+    private static @Nullable Object valueOf(Method attribute, Annotation annotation) {
+        try {
+            return attribute.invoke(annotation);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private void warnOfNoEffect(Annotation annotation, String place) {
+        warn("@" + annotation.annotationType().getSimpleName(), place);
+    }
+
+    private void warn(String subject, String place) {
+        warnings.add(
+                subject
+                        + " on "
+                        + place
+                        + " has no effect on what Lockstep stores: every component is written to"
+                        + " the log and snapshots. Only names in @JsonTypeName, @JsonProperty and"
+                        + " @JsonAlias apply. Use a separate record for data that must not be"
+                        + " stored, and a ValueType for another format");
+    }
+
+    /** Includes those of databind, of Jackson 3, and an application's bundles of them. */
+    private static List<Annotation> jacksonAnnotations(AnnotatedElement element) {
+        return Stream.of(element.getDeclaredAnnotations())
+                .filter(
+                        annotation ->
+                                isJackson(annotation)
+                                        || Stream.of(annotation.annotationType().getAnnotations())
+                                                .anyMatch(JacksonAnnotations::isJackson))
+                .toList();
+    }
+
+    private static boolean isJackson(Annotation annotation) {
+        String name = annotation.annotationType().getName();
+        return name.startsWith("com.fasterxml.jackson.") || name.startsWith("tools.jackson.");
+    }
+}
