@@ -1,12 +1,18 @@
 package dev.lockstep.raft.jackson;
 
+import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.TypedStateMachine;
+import dev.lockstep.raft.spi.DescribedFormat;
+import dev.lockstep.raft.spi.FormatChange;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +32,9 @@ import org.jspecify.annotations.Nullable;
  * @param <Q> the type of queries
  * @param <R> the type of the results of both
  */
-public abstract class JsonStateMachine<S, C, Q, R> extends TypedStateMachine<C, Q, R> {
+public abstract class JsonStateMachine<S, C, Q, R> extends TypedStateMachine<C, Q, R>
+        implements DescribedFormat {
+    private final List<Codec<?>> storedCodecs;
     private final JsonFormat<S> format;
     private final JsonState<S> stored;
     private S state;
@@ -41,6 +49,7 @@ public abstract class JsonStateMachine<S, C, Q, R> extends TypedStateMachine<C, 
      */
     protected JsonStateMachine(Codecs<C, Q, R> codecs, Class<S> stateType, S initial) {
         super(codecs);
+        this.storedCodecs = List.of(codecs.commands(), codecs.results());
         this.format = new JsonFormat<>(stateType, Purpose.STATE, JsonCodecs.valueTypesOf(codecs));
         this.state = format.copy(Objects.requireNonNull(initial, "initial"));
         this.stored = new JsonState<>(format, this::state);
@@ -78,6 +87,26 @@ public abstract class JsonStateMachine<S, C, Q, R> extends TypedStateMachine<C, 
         } catch (NoSuchMethodException e) {
             throw new IllegalStateException(e);
         }
+    }
+
+    @Override
+    public final String formatDescription() {
+        return Outline.describe(documents());
+    }
+
+    @Override
+    public final List<FormatChange> formatChangesSince(String description) {
+        return FormatChanges.since(description, documents());
+    }
+
+    private Map<String, Shape> documents() {
+        Map<String, Shape> documents = new HashMap<>(format.documents());
+        for (Codec<?> codec : storedCodecs) {
+            if (codec instanceof JsonFormat<?> json) {
+                documents.putAll(json.documents());
+            }
+        }
+        return documents;
     }
 
     @Override

@@ -1,0 +1,128 @@
+package dev.lockstep.raft.jackson;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import com.fasterxml.jackson.annotation.JacksonAnnotationsInside;
+import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonTypeName;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.Codec;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+class JacksonAnnotationsTest {
+    @Retention(RetentionPolicy.RUNTIME)
+    @JacksonAnnotationsInside
+    @JsonIgnore
+    @interface Secret {}
+
+    @JsonIgnoreProperties("x")
+    sealed interface Request {}
+
+    enum Role implements Request {
+        @JsonEnumDefaultValue
+        @JsonProperty("guest")
+        GUEST
+    }
+
+    @JsonTypeName("SignIn")
+    record Login(
+            @JsonProperty("name") @JsonAlias("id") String user,
+            @JsonIgnore String password,
+            @JsonProperty(access = JsonProperty.Access.WRITE_ONLY) String token,
+            @Secret String pin)
+            implements Request {
+        @Override
+        public String password() {
+            return password;
+        }
+    }
+
+    record Add(String product, long count) {
+        @JsonCreator
+        Add(@JsonProperty("item") String product, long count) {
+            this.product = product;
+            this.count = count;
+        }
+
+        @Override
+        @JsonProperty("amount")
+        public long count() {
+            return count;
+        }
+    }
+
+    record Swapped(int a, int b) {
+        Swapped(@JsonProperty("b") int a, @JsonProperty("a") int b) {
+            this.a = a;
+            this.b = b;
+        }
+    }
+
+    @kotlin.Metadata
+    static final class DataClass {}
+
+    private static List<String> warningsOfTwoStarts(Class<?> type) {
+        Logger logger = (Logger) LoggerFactory.getLogger(JsonCodecs.class);
+        ListAppender<ILoggingEvent> events = new ListAppender<>();
+        events.start();
+        logger.addAppender(events);
+        try {
+            JsonCodecs.of(type, type, type);
+            JsonCodecs.of(type);
+        } finally {
+            logger.detachAppender(events);
+        }
+        return events.list.stream()
+                .map(ILoggingEvent::getFormattedMessage)
+                .map(message -> message.replace(JacksonAnnotationsTest.class.getName() + "$", ""))
+                .toList();
+    }
+
+    @Test
+    void eachAnnotationWithoutEffectIsReportedOnce() {
+        assertThat(warningsOfTwoStarts(Request.class))
+                .map(message -> message.substring(0, message.indexOf(" has no effect")))
+                .containsExactlyInAnyOrder(
+                        "@JsonIgnoreProperties on Request",
+                        "@JsonEnumDefaultValue on Role.GUEST",
+                        "@JsonIgnore on Login.password",
+                        "The attribute access of @JsonProperty on Login.token",
+                        "@Secret on Login.pin");
+    }
+
+    @Test
+    void namesOnParametersAndAccessorsAreReadButNotWritten() {
+        assertThat(warningsOfTwoStarts(Add.class))
+                .filteredOn(message -> message.contains("only used for reading"))
+                .hasSize(2);
+        Codec<Add> codec = JsonCodecs.of(Add.class);
+        Add add = codec.decode(Payload.of("{\"Add\":{\"amount\":2,\"item\":\"a\"}}"));
+        assertThat(codec.encode(add).asString())
+                .isEqualTo("{\"Add\":{\"count\":2,\"product\":\"a\"}}");
+    }
+
+    @Test
+    void nameOnAParameterNeverTakesOverAStoredName() {
+        assertThat(warningsOfTwoStarts(Swapped.class)).hasSize(2);
+        Codec<Swapped> codec = JsonCodecs.of(Swapped.class);
+        assertThat(codec.decode(codec.encode(new Swapped(1, 2)))).isEqualTo(new Swapped(1, 2));
+    }
+
+    @Test
+    void errorForAKotlinClassNamesJvmRecord() {
+        assertThatThrownBy(() -> JsonCodecs.of(DataClass.class)).hasMessageContaining("@JvmRecord");
+    }
+}
