@@ -2,6 +2,7 @@ package dev.lockstep.raft.spi;
 
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.List;
 
 /**
  * The state of a {@link StateMachine} at the time of a {@link StateMachine#snapshot} call. Another
@@ -19,6 +20,14 @@ public interface SnapshotSource {
      * @throws IOException if writing fails
      */
     void writeTo(DataOutputStream out) throws IOException;
+
+    /**
+     * Describes the parts of the state that a restore does not reproduce exactly. The testkit shows
+     * these lines when a restored instance behaves differently. The default is none.
+     */
+    default List<String> warnings() {
+        return List.of();
+    }
 
     /**
      * Releases resources, such as a database read view. Called once on the writing thread, after

@@ -2,6 +2,8 @@ package dev.lockstep.raft.jackson;
 
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateHasher;
+import java.io.DataOutputStream;
+import java.io.IOException;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -21,15 +23,29 @@ final class JsonState<S> implements StateHasher {
         this.scheme = StateDigest.scheme(layouts.get(0));
     }
 
-    @SuppressWarnings("unchecked") // the capture is that of an S
+    /** Refuses a state that cannot be stored, with the path to the reason. */
+    void check(S initial) {
+        Capture unused = Capturer.capture(layouts.get(0), initial);
+    }
+
     SnapshotSource snapshot() {
         Capture capture = Capturer.capture(layouts.get(0), state.get());
-        return out -> {
-            try {
+        return new SnapshotSource() {
+            @Override
+            @SuppressWarnings("unchecked") // the capture is that of an S
+            public void writeTo(DataOutputStream out) throws IOException {
+                try {
+                    audit.check(capture);
+                    format.write((S) Rebuilder.state(capture), out);
+                } catch (StackOverflowError e) {
+                    throw Capturer.tooDeep();
+                }
+            }
+
+            @Override
+            public List<String> warnings() {
                 audit.check(capture);
-                format.write((S) Rebuilder.state(capture), out);
-            } catch (StackOverflowError e) {
-                throw Capturer.tooDeep();
+                return audit.findings();
             }
         };
     }

@@ -51,8 +51,9 @@ public abstract class JsonStateMachine<S, C, Q, R> extends TypedStateMachine<C, 
         super(codecs);
         this.storedCodecs = List.of(codecs.commands(), codecs.results());
         this.format = new JsonFormat<>(stateType, Purpose.STATE, JsonCodecs.valueTypesOf(codecs));
-        this.state = format.copy(Objects.requireNonNull(initial, "initial"));
         this.stored = new JsonState<>(format, this::state);
+        stored.check(Objects.requireNonNull(initial, "initial"));
+        this.state = format.copy(initial);
     }
 
     /** Returns the current state. Do not keep it in a field: a restore replaces it. */

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.testkit.diagnosis;
 
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.SnapshotSource;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -70,8 +71,13 @@ final class SnapshotExperiments {
             return null;
         }
         String fields = fields(position, copy);
+        List<String> warnings = warnings(position);
         String cause;
-        if (unread > 0) {
+        if (!warnings.isEmpty()) {
+            cause =
+                    "a restored state behaves differently from the running one. Possible reasons:\n  "
+                            + String.join("\n  ", warnings);
+        } else if (unread > 0) {
             cause =
                     "restore() reads too little: it left "
                             + unread
@@ -90,6 +96,17 @@ final class SnapshotExperiments {
         }
         return difference.finding(
                 cause + fields, "original", "restored after " + position + " commands");
+    }
+
+    private List<String> warnings(int position) {
+        Instance instance = trials.at(position);
+        instance.save(); // commits a durable state machine
+        SnapshotSource source = instance.machine().snapshot();
+        try {
+            return source.warnings();
+        } finally {
+            source.close();
+        }
     }
 
     /** Two numbers can have the same digits by chance, so one reordering is not enough. */

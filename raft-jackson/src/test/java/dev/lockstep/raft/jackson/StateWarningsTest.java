@@ -1,0 +1,156 @@
+package dev.lockstep.raft.jackson;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import dev.lockstep.raft.node.Codecs;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.testkit.RaftSimulation;
+import java.io.IOException;
+import java.time.DayOfWeek;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+class StateWarningsTest {
+    record State(Map<String, Set<String>> free) {}
+
+    record Lists(List<List<String>> first, List<List<String>> second) {}
+
+    record Files(List<byte[]> contents) {}
+
+    record Week(Map<DayOfWeek, Integer> hours) {}
+
+    private static List<String> warnings(Record state) {
+        return StateHolder.of(state).snapshot().warnings();
+    }
+
+    @Test
+    void hashTablesAtOnePlaceAreLoggedOnce() throws IOException {
+        Logger logger = (Logger) LoggerFactory.getLogger(JsonStateMachine.class);
+        ListAppender<ILoggingEvent> events = new ListAppender<>();
+        events.start();
+        logger.addAppender(events);
+        try {
+            StateHolder<State> machine = StateHolder.of(new State(new TreeMap<>()));
+            for (int i = 0; i < 100_000; i++) {
+                machine.state().free().put(i == 0 ? "show" : "show" + i, new HashSet<>());
+            }
+            machine.hash();
+            assertThat(events.list).hasSize(1);
+            machine.json();
+        } finally {
+            logger.detachAppender(events);
+        }
+        assertThat(events.list.stream().map(ILoggingEvent::getFormattedMessage))
+                .singleElement()
+                .asString()
+                .startsWith("State.free[\"show\"] is a hash table (java.util.HashSet)");
+    }
+
+    @Test
+    void otherHashTablesAreReported() {
+        Set<String> concurrent = ConcurrentHashMap.newKeySet();
+        concurrent.addAll(List.of("q", "b"));
+        for (Set<String> seats :
+                List.of(
+                        Set.of("q", "b"),
+                        concurrent,
+                        Collections.unmodifiableSet(new HashSet<>(concurrent)))) {
+            assertThat(warnings(new State(Map.of("show", seats)))).hasSize(1);
+        }
+    }
+
+    @Test
+    void mutableValueHeldTwiceIsReportedWithBothPaths() {
+        List<String> list = new ArrayList<>();
+        assertThat(warnings(new Lists(List.of(List.of(), list), List.of(list, list))))
+                .singleElement()
+                .asString()
+                .startsWith("Lists.second[0] is the same object as Lists.first[1]");
+        byte[] bytes = {1};
+        assertThat(warnings(new Files(List.of(bytes, bytes))))
+                .singleElement()
+                .asString()
+                .startsWith("Files.contents[1] is the same object as Files.contents[0]");
+    }
+
+    @Test
+    void harmlessCollectionsAreNotReported() throws IOException {
+        Map<String, Set<String>> free = new TreeMap<>();
+        free.put("empty", Set.of());
+        free.put("also empty", Set.of());
+        free.put("none", Collections.emptySet());
+        free.put("single", Set.of("a"));
+        free.put("linked", new LinkedHashSet<>(List.of("q", "b")));
+        free.put("view", Collections.unmodifiableSet(new TreeSet<>(List.of("q", "b"))));
+        assertThat(warnings(new State(free))).isEmpty();
+
+        List<String> shared = List.of("a", "b", "c");
+        assertThat(warnings(new Lists(List.of(shared), List.of(shared)))).isEmpty();
+        Map<DayOfWeek, Integer> hours =
+                new EnumMap<>(Map.of(DayOfWeek.MONDAY, 8, DayOfWeek.FRIDAY, 6));
+        assertThat(warnings(new Week(hours))).isEmpty();
+        assertThat(warnings(new Week(Collections.unmodifiableMap(hours)))).isEmpty();
+
+        Set<String> seats = Set.of("q", "b");
+        StateHolder<State> old = StateHolder.of(new State(Map.of("x", seats, "y", seats)));
+        StateHolder<State> restored = StateHolder.of(new State(Map.of()));
+        restored.setState(old.restart().state());
+        assertThat(restored.snapshot().warnings()).isEmpty();
+    }
+
+    @Test
+    void longKeyIsShortened() {
+        assertThat(warnings(new State(Map.of("a\nb" + "secret".repeat(1000), new HashSet<>()))))
+                .singleElement()
+                .asString()
+                .startsWith("State.free[\"a?bs...\"] is");
+    }
+
+    static final class Seats extends JsonStateMachine<State, String, String, String> {
+        static final Codecs<String, String, String> CODECS =
+                JsonCodecs.of(String.class, String.class, String.class);
+
+        Seats() {
+            super(CODECS, State.class, new State(Map.of()));
+        }
+
+        @Override
+        protected String apply(String seat, Command entry, EventSink events) {
+            Set<String> free = state().free().computeIfAbsent("show", show -> new HashSet<>());
+            free.add(seat);
+            return free.iterator().next();
+        }
+
+        @Override
+        protected String read(String query) {
+            return "";
+        }
+    }
+
+    @Test
+    void simulationNamesThePathWhenReplicasDiffer() {
+        assertThatThrownBy(
+                        () ->
+                                RaftSimulation.of(Seats::new)
+                                        .commands(Seats.CODECS, r -> "s" + r.nextInt(0, 99))
+                                        .questions(Seats.CODECS, r -> "")
+                                        .run(1))
+                .hasMessageContaining("State.free[\"show\"] is a hash table");
+    }
+}
