@@ -14,7 +14,7 @@ class InventoryConfiguration {
     }
 
     @Bean // inject this, and call stock.propose(new Add("apple", 5))
-    TypedClient<Inventory.Change, Inventory.Count, Long> stock(RaftGroups groups) {
+    TypedClient<Inventory.Change, Inventory.Count, Inventory.Result> stock(RaftGroups groups) {
         return groups.get("inventory").typed(Inventory.CODECS);
     }
 }

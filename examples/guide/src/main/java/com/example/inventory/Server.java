@@ -3,6 +3,7 @@ package com.example.inventory;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.example.inventory.Inventory.Add;
+import com.example.inventory.Inventory.Reserve;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.lockstep.raft.config.HostConfig;
@@ -18,7 +19,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 
-/** One node, which serves POST, DELETE and GET /ITEM. The argument is its HTTP port. */
+/** Serves GET /ITEM, POST /ITEM, POST /ITEM?ORDER and PUT /ORDER on the port in its argument. */
 public final class Server {
     private Server() {}
 
@@ -43,21 +44,28 @@ public final class Server {
 
     private static void handle(HttpExchange exchange, RaftGroup group) throws IOException {
         var inventory = group.typed(Inventory.CODECS);
-        String item = exchange.getRequestURI().getPath().substring(1);
+        String name = exchange.getRequestURI().getPath().substring(1);
+        String order = exchange.getRequestURI().getQuery();
         String body = new String(exchange.getRequestBody().readNBytes(64), UTF_8);
         try {
-            var result =
+            var call =
                     switch (exchange.getRequestMethod()) {
-                        case "POST" -> inventory.propose(new Add(item, Integer.parseInt(body)));
-                        case "DELETE" -> inventory.propose(new Inventory.Clear(item));
-                        default -> inventory.read(new Inventory.Count(item));
+                        case "POST" -> {
+ int amount = Integer.parseInt(body);
+ yield inventory.propose(order == null ? new Add(name, amount) : new Reserve(order, name, amount)); }
+                        case "PUT" -> inventory.propose(new Inventory.Confirm(name));
+                        default -> inventory.read(new Inventory.Count(name));
                     };
-            long count = result.join();
-            respond(exchange, count < 0 ? 400 : 200, count < 0 ? "out of stock" : "" + count);
+            Inventory.Result result = call.join();
+            if (result instanceof Inventory.Available available) {
+                respond(exchange, 200, Long.toString(available.count()));
+            } else {
+                respond(exchange, 400, result.toString());
+            }
         } catch (NumberFormatException e) {
             respond(exchange, 400, "expected a number");
         } catch (CompletionException e) {
-            // 503: nothing happened, so retry. 504: the command may have been applied.
+            // 503: nothing happened. 504: the command may have been applied.
             int status = e.getCause() instanceof NotDone ? 503 : 504;
             respond(exchange, status, String.valueOf(e.getCause()));
         }

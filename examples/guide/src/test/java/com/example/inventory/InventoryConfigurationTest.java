@@ -13,7 +13,7 @@ import org.springframework.context.annotation.Import;
 class InventoryConfigurationTest {
     @EnableAutoConfiguration
     @Import(InventoryConfiguration.class)
-    record Shop(TypedClient<Inventory.Change, Inventory.Count, Long> stock) {}
+    record Shop(TypedClient<Inventory.Change, Inventory.Count, Inventory.Result> stock) {}
 
     @Test
     void stockSurvivesARestart(@TempDir Path directory) {
@@ -21,7 +21,7 @@ class InventoryConfigurationTest {
         for (long expected : new long[] {5, 10}) {
             try (var context = SpringApplication.run(Shop.class, storage)) {
                 var stock = context.getBean(Shop.class).stock();
-                assertEquals(expected, stock.propose(new Inventory.Add("apple", 5)).join());
+                assertEquals(new Inventory.Available(expected), stock.propose(new Inventory.Add("apple", 5)).join());
             }
         }
     }

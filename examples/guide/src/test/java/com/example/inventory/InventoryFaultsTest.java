@@ -3,6 +3,7 @@ package com.example.inventory;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.example.inventory.Inventory.Add;
+import com.example.inventory.Inventory.Available;
 import com.example.inventory.Inventory.Count;
 import dev.lockstep.raft.testkit.RaftSimulation;
 import dev.lockstep.raft.testkit.SimulationOf;
@@ -17,7 +18,7 @@ class InventoryFaultsTest {
         ReplicatedGroup<Inventory> inventory = cluster.open("inventory", Inventory::new);
         cluster.isolate(inventory.leader());
         var client = inventory.onLeader().typed(Inventory.CODECS);
-        assertEquals(5, client.propose(new Add("apple", 5)).join());
+        assertEquals(new Available(5), client.propose(new Add("apple", 5)).join());
         cluster.heal();
         inventory.assertSameState(machine -> machine.read(new Count("apple")));
     }
