@@ -8,6 +8,7 @@ import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.PublishingStateMachine;
+import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -103,6 +104,24 @@ public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachi
     @Override
     public @Nullable CommandSchema commandSchema() {
         return codecs.commands().commandSchema();
+    }
+
+    /**
+     * Returns the earliest deadline in the state and the command that the leader proposes then, or
+     * {@code null} (the default) if there is none. The rules of {@link
+     * StateMachine#nextScheduledPayload} apply.
+     */
+    protected @Nullable ScheduledCommand<C> nextScheduledCommand() {
+        return null;
+    }
+
+    @Override
+    public final @Nullable ScheduledCommand<Payload> nextScheduledPayload() {
+        ScheduledCommand<C> next = nextScheduledCommand();
+        return next == null
+                ? null
+                : new ScheduledCommand<>(
+                        next.dueMillis(), codecs.commands().encode(next.command()), next.backlog());
     }
 
     /** Evaluates a query without modifying the state. An exception fails only this read. */

@@ -142,6 +142,23 @@ public interface StateMachine {
     }
 
     /**
+     * Returns the earliest deadline in the state and the command to run then, or {@code null} (the
+     * default) if there is none. The answer must depend only on the state, and this method must not
+     * change it. A wrapper around another state machine must forward this method.
+     *
+     * <p>The leader calls it on the apply thread as the state changes, and proposes the command
+     * once log time has reached the deadline, also during overload. The command's timestamp is
+     * never before the deadline. <b>The command must remove or move the deadline, and do nothing if
+     * it finds nothing due</b>, because another command can come first, and it may rarely run
+     * twice. One is in flight at a time, so let it handle many deadlines.
+     *
+     * <p>An exception is logged, and counts as no deadline.
+     */
+    default @Nullable ScheduledCommand<Payload> nextScheduledPayload() {
+        return null;
+    }
+
+    /**
      * Evaluates a query without modifying the state. An exception fails only this read.
      *
      * @param query the payload passed to {@code RaftGroup.read}

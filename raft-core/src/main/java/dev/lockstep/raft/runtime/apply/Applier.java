@@ -91,6 +91,9 @@ public final class Applier {
 
     private volatile boolean hasSessions;
 
+    /** Null unless the replica leads. */
+    private volatile @Nullable ScheduleReader schedule;
+
     /** The index of the last entry reflected in the state machine. */
     private long appliedIndex;
 
@@ -456,12 +459,18 @@ public final class Applier {
             appliedIndex = stopped ? appliedIndex : Math.max(appliedIndex, entries.get(i).index());
         }
         if (durable != null && !stopped) {
-            commitMeasured(durable, entries.get(entries.size() - 1).position(), startNanos);
+            startNanos =
+                    commitMeasured(durable, entries.get(entries.size() - 1).position(), startNanos);
         }
         if (!stopped) {
             publishSessions();
             events.applied(appliedIndex);
-            listener.applied(entries.get(entries.size() - 1).index());
+            Entry last = entries.get(entries.size() - 1);
+            listener.applied(last.index());
+            ScheduleReader reader = schedule;
+            if (reader != null) {
+                reader.applied(machine, last.term(), startNanos);
+            }
         }
     }
 
@@ -635,6 +644,22 @@ public final class Applier {
                 () -> then.accept(!stopped && state.needsExpiry(entryMillis, idleMillis)));
     }
 
+    /** Sets the reader that follows each batch from now on, or removes it. Thread-safe. */
+    public void followSchedule(@Nullable ScheduleReader reader) {
+        schedule = reader;
+    }
+
+    /** Makes the reader report once the batches enqueued so far are applied. */
+    public void readSchedule() {
+        ScheduleReader reader = schedule;
+        applyQueue.execute(
+                () -> {
+                    if (reader != null && !stopped && !closed) {
+                        reader.refresh(machine);
+                    }
+                });
+    }
+
     /** Returns whether a session was open after the last applied batch. Thread-safe. */
     boolean hasSessions() {
         return hasSessions;
@@ -660,6 +685,7 @@ public final class Applier {
                 events,
                 collector,
                 sessionMemory,
+                schedule,
                 load,
                 load.resultSize(),
                 load.cost());

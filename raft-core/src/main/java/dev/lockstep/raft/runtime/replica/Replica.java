@@ -114,6 +114,9 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
     /** Null unless the state machine has a hasher. */
     private @Nullable ComparisonSchedule comparisons;
 
+    /** Null unless this replica leads. */
+    private @Nullable CommandScheduler scheduler;
+
     /** Null until this replica has deferred an append. */
     private @Nullable DeferralTimer deferralTimer;
 
@@ -416,6 +419,19 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         }
         if (sessionExpiry != null) {
             sessionExpiry.leads(leads, loop.clock().nanoTime());
+        }
+    }
+
+    /**
+     * Starts or stops proposing the state machine's scheduled commands, which is a leader's job.
+     */
+    void scheduleCommands(boolean leads, long term) {
+        if (!leads) {
+            scheduler = null;
+            applier.followSchedule(null);
+        } else if (scheduler == null || scheduler.term() != term) {
+            scheduler = new CommandScheduler(this, applier, term);
+            applier.followSchedule(scheduler.newReader());
         }
     }
 
@@ -753,6 +769,9 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         if (clockWarning != null) {
             clockWarning.measured(now, logMillis - wallMillis);
         }
+        if (scheduler != null) {
+            scheduler.drain(now, logMillis);
+        }
         if (leads() && sessionExpiry != null) {
             sessionExpiry.drain(now, logMillis, core.appliedIndex());
         }
@@ -801,6 +820,9 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         }
         if (comparisons != null && core.role() == Role.LEADER) {
             deadline = Math.min(deadline, comparisons.deadlineNanos());
+        }
+        if (scheduler != null) {
+            deadline = Math.min(deadline, scheduler.deadlineNanos());
         }
         timer.setFor(deadline, leads() && deadline == wakeNanos);
     }
@@ -923,7 +945,7 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         memory.addWorkingSet(set);
         writes.addWorkingSet(set);
         if (leads()) {
-            Collections.addAll(set, handle.lifecycle(), sessionExpiry, deferralTimer);
+            Collections.addAll(set, handle.lifecycle(), scheduler, sessionExpiry, deferralTimer);
             handle.admission().addWorkingSet(set);
         }
     }

@@ -170,6 +170,7 @@ final class ReplicaEffects implements Effect.Runner {
         role = effect.role();
         handle.turn().forgetWorkingSet();
         replica.expireSessions(role == Role.LEADER);
+        replica.scheduleCommands(role == Role.LEADER, effect.term());
         leader = effect.leader();
         requests.leaderChanged(leader, effect.term());
         publisher.roleChanged(role, effect.term(), leader);

@@ -48,6 +48,14 @@ public interface Application<I, O> {
     /** Makes further checks of the replicas, given by node, after they have applied the log. */
     default void checkStates(List<Command> log, Map<String, StateMachine> replicas) {}
 
+    /** Receives a command that the state machine has scheduled, when it is first applied. */
+    interface ScheduledListener<I, O> {
+        void applied(Payload command, I input, O output);
+    }
+
+    /** Sets the listener for scheduled commands, which are operations of no client. */
+    default void onScheduledCommand(ScheduledListener<I, O> listener) {}
+
     /** Returns the bug in the state machine that explains a failed run, or null. */
     default @Nullable Finding diagnose(List<Command> log) {
         return null;

@@ -62,6 +62,13 @@ public final class UserApplication implements Application<UserApplication.Reques
     }
 
     @Override
+    public void onScheduledCommand(ScheduledListener<Request, Payload> listener) {
+        subject.onScheduledCommand(
+                (command, result) ->
+                        listener.applied(command, new Request(command, false), result));
+    }
+
+    @Override
     public @Nullable Finding diagnose(List<Command> log) {
         return subject.diagnose(log, finalQueries());
     }

@@ -7,6 +7,7 @@ import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.PreparedQuery;
+import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.testkit.safety.GroupRecord;
@@ -92,6 +93,11 @@ final class WatchedDurableMachine implements DurableStateMachine {
     @Override
     public void validateProposal(Payload command) {
         watched.validateProposal(command);
+    }
+
+    @Override
+    public @Nullable ScheduledCommand<Payload> nextScheduledPayload() {
+        return watched.nextScheduledPayload();
     }
 
     @Override

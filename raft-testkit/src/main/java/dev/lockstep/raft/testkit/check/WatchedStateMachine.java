@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.PreparedQuery;
+import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
@@ -57,6 +58,11 @@ final class WatchedStateMachine implements StateMachine {
     @Override
     public void validateProposal(Payload command) {
         machine.validateProposal(command);
+    }
+
+    @Override
+    public @Nullable ScheduledCommand<Payload> nextScheduledPayload() {
+        return machine.nextScheduledPayload();
     }
 
     @Override

@@ -52,6 +52,12 @@ interface Environment {
 
     void pass(Duration time);
 
+    /** Moves all clocks forward without running the hosts meanwhile. */
+    default void jump(Duration time) {
+        throw new IllegalStateException(
+                "only a simulated cluster can skip time; use @RaftClusterTest(simulated = true)");
+    }
+
     /** Returns a function that blocks the state machine that calls it. */
     default Consumer<Duration> sleeper() {
         return this::pass;

@@ -42,6 +42,12 @@ public final class RaftCluster implements AutoCloseable {
 
     private static final Duration WAIT_TIMEOUT = Duration.ofSeconds(30);
 
+    /** The time that {@link #skip} lets the hosts run before and after a jump. */
+    private static final Duration SETTLING_TIME = Duration.ofSeconds(5);
+
+    /** Virtual time counts nanoseconds, which overflow after 292 years. */
+    private static final Duration MAX_SKIP = Duration.ofDays(36_500);
+
     private final Environment environment;
     private final List<NodeId> all;
     private final List<NodeId> initialVoters;
@@ -303,6 +309,30 @@ public final class RaftCluster implements AutoCloseable {
     /** Sleeps for the given duration, or advances virtual time by it in a simulated cluster. */
     public void pass(Duration time) {
         environment.pass(time);
+    }
+
+    /**
+     * Advances virtual time like {@link #pass}, but runs only the first and last five seconds, so
+     * that a month takes no longer than a minute. In between, the hosts are suspended: idle
+     * sessions and leases expire, and scheduled commands run late. See also {@link
+     * ReplicatedGroup#skipToNextDeadline}.
+     *
+     * @throws IllegalArgumentException if the duration is negative or over 100 years
+     * @throws IllegalStateException if the cluster is not simulated
+     */
+    public void skip(Duration time) {
+        if (time.isNegative() || time.compareTo(MAX_SKIP) > 0) {
+            throw new IllegalArgumentException("can skip 0 to 100 years, not " + time);
+        }
+        environment.jump(Duration.ZERO); // a real cluster fails before it sleeps
+        Duration suspended = time.minus(SETTLING_TIME.multipliedBy(2));
+        if (suspended.isNegative()) {
+            pass(time);
+        } else {
+            pass(SETTLING_TIME);
+            environment.jump(suspended);
+            pass(SETTLING_TIME);
+        }
     }
 
     /**

@@ -2,6 +2,7 @@ package dev.lockstep.raft.testkit.cluster;
 
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.GroupStatus;
@@ -9,6 +10,7 @@ import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
+import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.diagnosis.Finding;
 import dev.lockstep.raft.testkit.diagnosis.StateComparison;
@@ -17,6 +19,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -167,6 +170,53 @@ public final class ReplicatedGroup<M extends StateMachine> {
             differingView = view;
             throw new AssertionError("the replicas of " + name + " differ: " + views);
         }
+    }
+
+    /**
+     * {@linkplain RaftCluster#skip Skips} to the state machine's next deadline, and waits until the
+     * leader has applied the commands that are scheduled for it.
+     *
+     * @return the deadline, in log time
+     * @throws AssertionError if nothing is scheduled, or a command stays due for 30 seconds
+     * @throws IllegalStateException if the cluster is not simulated
+     */
+    public long skipToNextDeadline() {
+        cluster.skip(Duration.ZERO); // a real cluster's state machines belong to other threads
+        cluster.waitUntil(
+                "the leader of " + name + " has applied its log", () -> settled() != null);
+        Replica<M> leader = Objects.requireNonNull(settled());
+        ScheduledCommand<Payload> next = leader.machine.nextScheduledPayload();
+        if (next == null) {
+            throw new AssertionError("the state machine of " + name + " has no scheduled command");
+        }
+        long dueMillis = next.dueMillis();
+        long nowMillis = leader.group.logTimeMillis();
+        cluster.skip(Duration.ofMillis(Math.max(dueMillis, nowMillis) - nowMillis));
+        while (next != null && next.dueMillis() <= dueMillis) {
+            next = awaitScheduleAfter(next);
+        }
+        return dueMillis;
+    }
+
+    private @Nullable ScheduledCommand<Payload> awaitScheduleAfter(ScheduledCommand<Payload> due) {
+        cluster.waitUntil(
+                "the scheduled command of " + name + " removes or moves its deadline",
+                () -> {
+                    Replica<M> leader = settled();
+                    return leader != null && !due.equals(leader.machine.nextScheduledPayload());
+                });
+        return Objects.requireNonNull(settled()).machine.nextScheduledPayload();
+    }
+
+    /** Returns the leader if it has applied its whole log, otherwise null. */
+    private @Nullable Replica<M> settled() {
+        NodeId node = leaderNow();
+        Replica<M> leader = node == null ? null : replicas.get(node);
+        if (leader == null) {
+            return null;
+        }
+        GroupStatus status = leader.group.status();
+        return status.applied() == status.lastIndex() ? leader : null;
     }
 
     /**

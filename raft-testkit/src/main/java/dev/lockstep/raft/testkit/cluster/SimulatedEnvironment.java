@@ -194,6 +194,10 @@ final class SimulatedEnvironment implements Environment {
         }
     }
 
+    SimulatedDisk disk(NodeId node) {
+        return machine(node).disk;
+    }
+
     /** Erases the disk of a stopped node. */
     void wipe(NodeId node) {
         machine(node).disk.wipe();
@@ -229,6 +233,17 @@ final class SimulatedEnvironment implements Environment {
     @Override
     public void pass(Duration length) {
         boolean unusedNever = thread.passUntil(() -> false, length.toNanos());
+    }
+
+    @Override
+    public void jump(Duration length) {
+        thread.enter();
+        try {
+            time.recent().note(() -> "time jumps by " + length);
+            time.jump(length.toNanos());
+        } finally {
+            thread.leave();
+        }
     }
 
     @Override

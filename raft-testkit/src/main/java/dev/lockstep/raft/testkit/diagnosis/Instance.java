@@ -5,6 +5,7 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.PreparedQuery;
+import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
@@ -50,9 +51,12 @@ final class Instance implements StateMachine {
     @Override
     public Payload apply(Command command, EventSink events) {
         lastIndex = command.position().index();
-        return call(
-                () -> "apply() of " + Values.command(command),
-                () -> machine.apply(command, events));
+        Payload result =
+                call(
+                        () -> "apply() of " + Values.command(command),
+                        () -> machine.apply(command, events));
+        subject.applied(command, result);
+        return result;
     }
 
     void applyAll(List<Command> commands) {
@@ -62,6 +66,19 @@ final class Instance implements StateMachine {
     @Override
     public void validateProposal(Payload command) {
         machine.validateProposal(command);
+    }
+
+    @Override
+    public @Nullable ScheduledCommand<Payload> nextScheduledPayload() {
+        ScheduledCommand<Payload> next =
+                call(
+                                () -> "the method that names the next scheduled command",
+                                () -> Optional.ofNullable(machine.nextScheduledPayload()))
+                        .orElse(null);
+        if (next != null) {
+            subject.scheduled(next.command());
+        }
+        return next;
     }
 
     @Override

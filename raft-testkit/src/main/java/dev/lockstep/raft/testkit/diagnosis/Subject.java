@@ -4,11 +4,13 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.StateMachine;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +22,12 @@ public final class Subject {
     private final Set<Long> snapshotIndexes = new TreeSet<>();
     private @Nullable MachineException firstException;
 
+    /** The commands that an instance has named as its next scheduled one. */
+    private final Set<Payload> scheduled = new HashSet<>();
+
+    private BiConsumer<Payload, Payload> scheduledListener = (command, result) -> {};
+    private long highestAppliedIndex;
+
     public Subject(Supplier<? extends StateMachine> factory, StateComparison comparison) {
         this.factory = factory;
         this.comparison = comparison;
@@ -28,6 +36,14 @@ public final class Subject {
     /** Creates a state machine for a replica. */
     public StateMachine newMachine() {
         return after(List.of());
+    }
+
+    /**
+     * Passes each command that has been scheduled to the listener, with its result, when the first
+     * replica applies it.
+     */
+    public void onScheduledCommand(BiConsumer<Payload, Payload> listener) {
+        scheduledListener = listener;
     }
 
     /**
@@ -61,6 +77,16 @@ public final class Subject {
                                 "the states differ after the same commands"
                                         + Values.difference(
                                                 "new instance", expected, node, actual));
+                    }
+                    Object deadline = Trials.deadline((Instance) replica);
+                    if (!deadline.equals(Trials.deadline(fresh))) {
+                        throw new AssertionError(
+                                "the next scheduled commands differ after the same commands. Compute the deadline from the state alone"
+                                        + Values.difference(
+                                                "new instance",
+                                                Trials.deadline(fresh),
+                                                node,
+                                                deadline));
                     }
                 });
         // The spot check needs about twenty instances, too many if each opens a database.
@@ -99,6 +125,19 @@ public final class Subject {
 
     void snapshotOrRestoreAt(long index) {
         snapshotIndexes.add(index);
+    }
+
+    void scheduled(Payload command) {
+        scheduled.add(command);
+    }
+
+    void applied(Command command, Payload result) {
+        if (command.position().index() > highestAppliedIndex) {
+            highestAppliedIndex = command.position().index();
+            if (scheduled.contains(command.payload())) {
+                scheduledListener.accept(command.payload(), result);
+            }
+        }
     }
 
     void threw(MachineException exception) {

@@ -3,6 +3,7 @@ package dev.lockstep.raft.testkit.diagnosis;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.ScheduledCommand;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -136,7 +137,15 @@ final class Trials {
             answers.add(new Observation("query " + Values.show(query), answer(instance, query)));
         }
         answers.add(new Observation(Difference.HASH, instance.stateHash()));
+        answers.add(
+                new Observation("the deadline of the next scheduled command", deadline(instance)));
         return answers;
+    }
+
+    /** Leaves out the command, because any of those with the earliest deadline will do. */
+    static Object deadline(Instance instance) {
+        ScheduledCommand<Payload> next = instance.nextScheduledPayload();
+        return next == null ? "none" : next.dueMillis();
     }
 
     /** A query may reject a state by throwing, as long as every instance does. */

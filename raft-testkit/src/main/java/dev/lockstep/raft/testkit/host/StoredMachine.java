@@ -6,6 +6,7 @@ import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.PreparedQuery;
+import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
@@ -97,6 +98,11 @@ public final class StoredMachine implements DurableStateMachine {
     @Override
     public void validateProposal(Payload command) {
         machine.validateProposal(command);
+    }
+
+    @Override
+    public @Nullable ScheduledCommand<Payload> nextScheduledPayload() {
+        return machine.nextScheduledPayload();
     }
 
     @Override

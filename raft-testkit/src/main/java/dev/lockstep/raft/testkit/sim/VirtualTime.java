@@ -159,7 +159,7 @@ public final class VirtualTime {
         if (event == null) {
             return false;
         }
-        eventNanos = event.atNanos;
+        eventNanos = Math.max(eventNanos, event.atNanos); // it is overdue after a jump
         spentNanos = 0;
         trace.add(event.atNanos, event.kind, event.owner);
         event.task.run();
@@ -169,6 +169,11 @@ public final class VirtualTime {
             throw new SimulationError("at " + seconds(eventNanos) + " in " + event.kind, error);
         }
         return true;
+    }
+
+    /** Advances virtual time without executing events. Those that become due run late, in order. */
+    public void jump(long nanos) {
+        eventNanos = Math.addExact(eventNanos, nanos);
     }
 
     /** Advances virtual time by the given duration, executing all events that become due. */

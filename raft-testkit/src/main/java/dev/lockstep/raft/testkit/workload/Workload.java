@@ -49,7 +49,26 @@ public final class Workload<I, O> {
         }
     }
 
+    /**
+     * Adds a scheduled command to the history at the moment of its first application. If a client
+     * has sent the same command, the entry may be that client's.
+     */
+    private void scheduledCommandApplied(Payload command, I input, O output) {
+        long now = cluster.time().now();
+        History.Pending<I, O> operation = history.invoke(nextClient(), input, now);
+        ApplyBounds bounds = commands.get(command);
+        boolean mayBeOfClient = bounds != null && bounds.maybeDone > bounds.done;
+        begun(command);
+        if (mayBeOfClient) {
+            operation.unknown(now);
+        } else {
+            ended(command, Operation.Outcome.OK);
+            operation.ok(output, now);
+        }
+    }
+
     public void start() {
+        application.onScheduledCommand(this::scheduledCommandApplied);
         clients.forEach(SimulatedClient::start);
         sessions.forEach(SessionClient::start);
     }
