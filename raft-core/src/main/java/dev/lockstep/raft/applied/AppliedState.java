@@ -2,6 +2,7 @@ package dev.lockstep.raft.applied;
 
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.model.StateHash;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -75,6 +76,15 @@ public final class AppliedState {
      */
     public boolean needsExpiry(long entryMillis, long idleMillis) {
         return sessions.needsEntry(entryMillis, idleMillis);
+    }
+
+    /**
+     * Returns the encoded {@link SessionResponse} for a repetition of a session command, or an
+     * empty payload if the command has certainly not run.
+     */
+    public Payload sessionResponse(SessionId session, long sequence) {
+        Payload response = sessions.responseTo(session, sequence);
+        return response == null ? Payload.EMPTY : response;
     }
 
     /** Returns the estimated heap of the sessions and their results. */

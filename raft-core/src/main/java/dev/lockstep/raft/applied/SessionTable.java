@@ -114,6 +114,17 @@ final class SessionTable {
         return response;
     }
 
+    /** Returns the encoded response that a command would get without running, or null. */
+    @Nullable Payload responseTo(SessionId id, long sequence) {
+        Session session = find(id);
+        if (session == null) {
+            return emptyResponse(Outcome.EXPIRED);
+        }
+        return sequence < session.watermark
+                ? emptyResponse(Outcome.FORGOTTEN)
+                : session.responseTo(sequence);
+    }
+
     /**
      * The size of a result is unknown until its command has run. While small results alone fill the
      * quota, each session may still run one command at a time, which may be a delete.

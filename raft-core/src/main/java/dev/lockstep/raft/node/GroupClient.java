@@ -94,7 +94,9 @@ public interface GroupClient {
      * have been opened on any host, so a client can retry through another host after a failure.
      *
      * <p>Attempts with the same session and sequence number are one command. The first to be
-     * applied takes effect, and the others receive its response.
+     * applied takes effect, and the others receive its response, even if validation would now
+     * refuse the command. A witness cannot look that response up, and fails a refused command with
+     * {@code OutcomeUnknown}.
      *
      * @param command the command with its session and sequence number
      * @return a future that completes with the state machine's response to this attempt or an

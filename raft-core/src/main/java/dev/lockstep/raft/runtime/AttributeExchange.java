@@ -96,6 +96,22 @@ public final class AttributeExchange {
         loop.post(this::announce);
     }
 
+    /**
+     * Advertises and records this host's {@link AdvertisedSchemas}. Runs on the first core loop.
+     */
+    void advertiseSchemas(String text) {
+        if (updateSchemas(text)) {
+            observationsChanged(); // the record holds this host's schemas too
+            announce();
+        }
+    }
+
+    private synchronized boolean updateSchemas(String text) {
+        HostCapabilities before = table.own();
+        table.setOwn(before.withSchemas(text));
+        return !text.equals(before.schemas());
+    }
+
     private synchronized boolean update(String key, String value) {
         HostAttributes before = own;
         own = before.with(key, value);
@@ -106,7 +122,8 @@ public final class AttributeExchange {
     private synchronized void updateOwnCapabilities() {
         table.setOwn(
                 HostCapabilities.of(
-                        own, MemberCapabilities.CURRENT_LEVEL, loop.budget().limitBytes()));
+                                own, MemberCapabilities.CURRENT_LEVEL, loop.budget().limitBytes())
+                        .withSchemas(table.own().schemas()));
     }
 
     /** Returns the known attributes of a host, which may be this one. */

@@ -16,13 +16,15 @@ import org.slf4j.Logger;
 /**
  * Keeps the observations of a {@link CapabilityTable} in the host's storage.
  *
- * <p>The record is text: the number of the boot that wrote it, and then one line per observation.
- * Every boot rewrites it. A gap in the numbers shows that an older version has run in between, and
- * has not recorded the rollbacks that it saw.
+ * <p>The record is text: the number of the boot that wrote it, a line with this host's command
+ * schemas, and then one line per observation. Every boot rewrites it. A gap in the numbers shows
+ * that an older version has run in between, and has not recorded the rollbacks that it saw.
  */
 final class CapabilityRecorder {
     private static final Logger LOG = Loggers.of(CapabilityRecorder.class);
     private static final long RETRY_NANOS = Duration.ofMinutes(1).toNanos();
+
+    private static final String OWN_SCHEMAS = "lockstep.own-commands";
 
     private final CapabilityTable table;
     private final LogStore store;
@@ -53,7 +55,10 @@ final class CapabilityRecorder {
                 attributes.put(line.substring(0, space), line.substring(space + 1));
             }
         }
-        if (table.merge(attributes)) {
+        String schemas = attributes.getOrDefault(OWN_SCHEMAS, "");
+        table.setOwn(HostCapabilities.NONE.withSchemas(schemas));
+        boolean observed = table.merge(attributes);
+        if (observed || !schemas.isEmpty()) {
             write();
         }
     }
@@ -68,6 +73,10 @@ final class CapabilityRecorder {
     private void write() {
         scheduled.set(false);
         StringBuilder text = new StringBuilder().append(store.identity().boot()).append('\n');
+        String schemas = table.own().schemas();
+        if (!schemas.isEmpty()) {
+            text.append(OWN_SCHEMAS + " " + schemas + "\n");
+        }
         table.export().forEach((key, value) -> text.append(key + " " + value + "\n"));
         try {
             store.recordCapabilities(Payload.of(text.toString()));

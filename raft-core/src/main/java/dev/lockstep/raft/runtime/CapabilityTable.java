@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -35,6 +36,11 @@ public final class CapabilityTable {
     private final Map<NodeId, HostCapabilities> connected = new ConcurrentSkipListMap<>();
     private final Map<NodeId, Observation> observations = new ConcurrentSkipListMap<>();
 
+    /** The parsed schemas of the hosts that were asked for, as of {@link #version}. */
+    private final Map<NodeId, AdvertisedSchemas> schemas = new HashMap<>();
+
+    private volatile long version;
+
     private record Observation(NodeId node, long stamp, HostCapabilities capabilities) {
         static final Comparator<Observation> OLDEST_FIRST =
                 Comparator.comparingLong(Observation::stamp);
@@ -61,6 +67,24 @@ public final class CapabilityTable {
         this.self = self;
     }
 
+    NodeId self() {
+        return self;
+    }
+
+    /** Returns a number that changes after any other host's capabilities have. */
+    long version() {
+        return version;
+    }
+
+    synchronized AdvertisedSchemas schemasOf(NodeId node) {
+        return schemas.computeIfAbsent(node, unused -> AdvertisedSchemas.parse(of(node).schemas()));
+    }
+
+    private synchronized void changed(NodeId node) {
+        schemas.remove(node);
+        version++;
+    }
+
     static boolean isObservation(String key) {
         return key.startsWith(OBSERVED);
     }
@@ -82,6 +106,7 @@ public final class CapabilityTable {
         if (capabilities.equals(connected.put(node, capabilities))) {
             return false;
         }
+        changed(node);
         Observation known = observations.get(node);
         long stamp = Math.max(wallMillis, known == null ? 0 : known.stamp() + 1);
         return accept(new Observation(node, stamp, capabilities));
@@ -93,7 +118,9 @@ public final class CapabilityTable {
 
     /** Falls back to the latest observation of a host, whose connection has ended. */
     void forgetConnection(NodeId node) {
-        connected.remove(node);
+        if (connected.remove(node) != null) {
+            changed(node);
+        }
     }
 
     /**
@@ -116,26 +143,40 @@ public final class CapabilityTable {
             return false;
         }
         observations.put(next.node(), next);
+        changed(next.node());
         if (known == null && observations.size() > MAX_HOSTS) {
             observations.values().stream()
                     .filter(each -> !hasAnswered(each.node()))
                     .min(Observation.OLDEST_FIRST)
-                    .ifPresent(oldest -> observations.remove(oldest.node()));
+                    .ifPresent(
+                            oldest -> {
+                                observations.remove(oldest.node());
+                                changed(oldest.node());
+                            });
         }
         return observations.containsKey(next.node());
     }
 
-    /** Returns the observations as attributes, or the newest if not all fit. */
+    /**
+     * Returns the observations as attributes, or the newest if not all fit. Schemas have a separate
+     * limit, so that they displace nothing else.
+     */
     Map<String, String> export() {
         Map<String, String> attributes = new TreeMap<>();
         long chars = 0;
+        long schemaChars = 0;
         for (Observation each :
                 observations.values().stream()
                         .sorted(Observation.OLDEST_FIRST.reversed())
                         .toList()) {
             String key = OBSERVED + each.node().value();
-            String text = each.stamp() + " " + each.capabilities().text();
+            HostCapabilities all = each.capabilities();
+            String text = each.stamp() + " " + all.withSchemas("").text();
             chars += key.length() + text.length();
+            schemaChars += all.schemas().length();
+            if (schemaChars <= MAX_EXPORTED_CHARS) {
+                text = each.stamp() + " " + all.text();
+            }
             if (chars <= MAX_EXPORTED_CHARS) {
                 attributes.put(key, text);
             }

@@ -15,6 +15,7 @@ import dev.lockstep.raft.spi.StoredReplica;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Deletes the stored replica of a closed group. */
@@ -24,7 +25,7 @@ final class GroupRemoval {
     private final LogStore store;
     private final GroupCommitWriter writer;
     private final PendingCall<Void> call;
-    private final Runnable onFinished;
+    private final Consumer<Boolean> onFinished;
     private final CompletableFuture<Void> future;
 
     /** Set when the removal starts or expires, whichever comes first. */
@@ -34,7 +35,7 @@ final class GroupRemoval {
      * Creates a removal.
      *
      * @param evenIfMember whether to delete the replica even if it is still a member
-     * @param onFinished runs, on any thread, once the group may be opened again
+     * @param onFinished told whether it was deleted, on any thread, once it may be opened again
      */
     GroupRemoval(
             GroupId group,
@@ -42,7 +43,7 @@ final class GroupRemoval {
             LogStore store,
             GroupCommitWriter writer,
             Callbacks callbacks,
-            Runnable onFinished) {
+            Consumer<Boolean> onFinished) {
         this.group = group;
         this.evenIfMember = evenIfMember;
         this.store = store;
@@ -78,14 +79,14 @@ final class GroupRemoval {
             JvmErrors.rethrow(e);
             failure = unknown("the disk failed: " + e);
         }
-        onFinished.run();
+        onFinished.accept(failure == null);
         end(failure);
     }
 
     /** Fails the future at the deadline. A removal that has started continues. */
     void expire() {
         if (decided.compareAndSet(false, true)) {
-            onFinished.run();
+            onFinished.accept(false);
             end(
                     refused(
                             "its replica, its state machine or a snapshot of it is "

@@ -22,6 +22,8 @@ record HostCapabilities(Map<String, String> values) {
     /** Versions that do not know an attribute with this prefix still record and relay it. */
     private static final String SUPPORTS = "lockstep.supports.";
 
+    private static final String COMMANDS = SUPPORTS + "commands";
+
     private static final Pattern WORD = Pattern.compile("[!-<>-~]+");
 
     HostCapabilities {
@@ -70,6 +72,17 @@ record HostCapabilities(Map<String, String> values) {
         return values.entrySet().stream()
                 .map(each -> each.getKey() + "=" + each.getValue())
                 .collect(Collectors.joining(" "));
+    }
+
+    /** Returns the text of the {@link AdvertisedSchemas}, which may be empty. */
+    String schemas() {
+        return values.getOrDefault(COMMANDS, "");
+    }
+
+    HostCapabilities withSchemas(String text) {
+        Map<String, String> all = new TreeMap<>(values);
+        all.compute(COMMANDS, (key, old) -> text.isEmpty() ? null : text);
+        return new HostCapabilities(all);
     }
 
     /** Returns the feature level, or 0 if it is unknown. */

@@ -18,6 +18,7 @@ import dev.lockstep.raft.runtime.replica.AutopilotDriver;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.runtime.request.PendingBytes;
+import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.MemoryUse;
@@ -62,6 +63,7 @@ public final class HostGroups {
     private final LoopPlacement placement;
     private final GroupOpener opener;
     private final NewGroups newGroups;
+    private final SchemaAdvertiser schemas;
 
     /** Whether the host stored any group when it started. */
     private final boolean startedWithGroups;
@@ -85,6 +87,7 @@ public final class HostGroups {
             EventLoop logLoop,
             EventLoop receiveLoop,
             LoopPlacement placement,
+            AttributeExchange attributes,
             GroupOpener opener) {
         this.open = open;
         this.nodes = nodes;
@@ -100,6 +103,7 @@ public final class HostGroups {
         this.opener = opener;
         List<GroupId> stored = store.replicas().stream().map(replica -> replica.group()).toList();
         this.newGroups = new NewGroups(first, store.identity().node(), stored);
+        this.schemas = new SchemaAdvertiser(attributes, first, stored);
         this.startedWithGroups = !stored.isEmpty();
     }
 
@@ -197,6 +201,8 @@ public final class HostGroups {
         }
         List<NodeId> voters = shared(options.initialVoters(group, founders));
         RaftOptions groupOptions = options.of(group);
+        CommandSchema schema = machine.commandSchema();
+        String description = schema == null ? "" : schema.description();
         GroupHandle handle;
         LoopPlacement.Assignment assignment;
         long seed;
@@ -218,6 +224,7 @@ public final class HostGroups {
             }
             seed = random.nextLong();
             assignment = placement.assign(group);
+            MemberSchemas holdBack = schemas.opened(group, schema, description);
             // Request IDs start at a random value, so that a reply sent to an earlier process
             // matches no request of this one.
             handle =
@@ -226,7 +233,7 @@ public final class HostGroups {
                             assignment.loop,
                             groupOptions,
                             assignment.apply,
-                            new ProposalValidator(machine),
+                            new ProposalValidator(machine, holdBack),
                             callbacks,
                             new PendingBytes(
                                     pendingBytes,
@@ -234,6 +241,9 @@ public final class HostGroups {
                                     new GroupAccount(first.budget(), MemoryUse.REQUESTS)),
                             random.nextLong() >>> 1,
                             this::forget);
+            if (holdBack != null) {
+                holdBack.follow(handle.view()::configuration);
+            }
             open.put(group.key(), handle);
         }
         first.metrics().groupOpened(group);
@@ -282,7 +292,12 @@ public final class HostGroups {
             }
             removal =
                     new GroupRemoval(
-                            group, evenIfMember, store, writer, callbacks, () -> removed(group));
+                            group,
+                            evenIfMember,
+                            store,
+                            writer,
+                            callbacks,
+                            deleted -> removed(group, deleted));
             removing.put(group, removal);
             assignment = placement.assign(group);
         }
@@ -306,7 +321,10 @@ public final class HostGroups {
     }
 
     /** Releases the group after a removal, successful or not. */
-    private void removed(GroupId group) {
+    private void removed(GroupId group, boolean deleted) {
+        if (deleted) {
+            schemas.removed(group);
+        }
         synchronized (this) {
             removing.remove(group);
         }

@@ -231,6 +231,7 @@ public final class HostRuntime {
                         logLoop,
                         receiveLoop,
                         placement,
+                        attributes,
                         new GroupOpener(
                                 store,
                                 writer,

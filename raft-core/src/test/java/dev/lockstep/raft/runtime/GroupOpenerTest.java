@@ -217,7 +217,7 @@ class GroupOpenerTest {
                 OPTIONS,
                 new ApplyLoops(apply -> loop, 1, new QueryLoops(query -> loop, 1), clock)
                         .queue(group),
-                new ProposalValidator(new Machine()),
+                new ProposalValidator(new Machine(), null),
                 new Callbacks(Runnable::run, null),
                 new PendingBytes(new LongAdder(), () -> 1),
                 1,

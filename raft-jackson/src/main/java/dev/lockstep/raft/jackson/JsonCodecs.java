@@ -15,9 +15,10 @@ import java.util.List;
  * simple name. To rename it, keep that name in {@code JsonTypeName}; for a component or an enum
  * constant, use {@code JsonProperty}.
  *
- * <p>Decoding calls each record's canonical constructor, which is the place to validate it. An
- * unknown type, component or constant is an error. The codecs are thread-safe, and report failures
- * as {@link IllegalArgumentException}.
+ * <p>Decoding calls each record's canonical constructor, also when the log is replayed, so it must
+ * accept forever what it once accepted. Validate commands in {@link
+ * JsonStateMachine#validateProposed} instead. An unknown type, component or constant is an error.
+ * The codecs are thread-safe, and report failures as {@link IllegalArgumentException}.
  */
 public final class JsonCodecs {
     private JsonCodecs() {}

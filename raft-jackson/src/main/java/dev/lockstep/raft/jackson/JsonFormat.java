@@ -11,6 +11,7 @@ import com.fasterxml.jackson.core.StreamWriteConstraints;
 import com.fasterxml.jackson.core.StreamWriteFeature;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.DescribedFormat;
 import dev.lockstep.raft.spi.FormatChange;
 import java.io.ByteArrayInputStream;
@@ -21,6 +22,7 @@ import java.io.OutputStream;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** Writes and reads whole JSON documents of one type. This class is thread-safe. */
 final class JsonFormat<T> implements Codec<T>, DescribedFormat {
@@ -33,6 +35,10 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
     private final Purpose purpose;
     private final Shape shape;
     private final JsonFactory factory;
+
+    /** Created on first use. Threads that race create equal ones. */
+    private volatile @Nullable CommandSchema schema;
+
     private final List<ValueType<?>> valueTypes;
 
     JsonFormat(Class<T> type, Purpose purpose) {
@@ -45,6 +51,16 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
         this.purpose = purpose;
         this.shape = Shapes.root(type, purpose, valueTypes);
         this.factory = purpose == Purpose.REQUEST ? REQUESTS : OTHERS;
+    }
+
+    @Override
+    public CommandSchema commandSchema() {
+        CommandSchema known = schema;
+        if (known == null) {
+            known = new JsonCommandSchema(shape, factory);
+            schema = known;
+        }
+        return known;
     }
 
     Shape shape() {

@@ -91,6 +91,10 @@ final class RecordShape extends Shape {
         return positions;
     }
 
+    StoredNames<Integer> positions() {
+        return positions;
+    }
+
     Class<?> type() {
         return type;
     }

@@ -126,6 +126,9 @@ final class ScalarShape<T> extends Shape {
     private final Comparator<? super T> order;
     private final @Nullable T zero;
 
+    /** Null unless this is an enum. */
+    private @Nullable StoredNames<T> constants;
+
     private ScalarShape(
             Class<T> type,
             Syntax syntax,
@@ -161,13 +164,16 @@ final class ScalarShape<T> extends Shape {
                     constant,
                     constants.add(Shapes.field(type, ((Enum<?>) constant).name()), constant));
         }
-        return new ScalarShape<>(
-                type,
-                Syntax.STRING,
-                constants::get,
-                constant -> Objects.requireNonNull(names.get(constant)),
-                (a, b) -> compareConstants(a, b),
-                null);
+        ScalarShape<T> shape =
+                new ScalarShape<>(
+                        type,
+                        Syntax.STRING,
+                        constants::get,
+                        constant -> Objects.requireNonNull(names.get(constant)),
+                        (a, b) -> compareConstants(a, b),
+                        null);
+        shape.constants = constants;
+        return shape;
     }
 
     @SuppressWarnings("EnumOrdinal") // the declared order is the one that applications expect
@@ -193,6 +199,24 @@ final class ScalarShape<T> extends Shape {
 
     private void addPrimitive(Class<T> primitive, T zero) {
         BUILT_IN.put(primitive, new ScalarShape<>(type, syntax, parse, format, order, zero));
+    }
+
+    /** Returns the built-in shape of the class with this simple name, if there is one. */
+    static @Nullable Shape builtInNamed(String name) {
+        for (Map.Entry<Class<?>, Shape> each : BUILT_IN.entrySet()) {
+            if (each.getKey().getSimpleName().equals(name)) {
+                return each.getValue();
+            }
+        }
+        return null;
+    }
+
+    boolean isBuiltIn() {
+        return BUILT_IN.containsValue(this);
+    }
+
+    @Nullable StoredNames<T> constants() {
+        return constants;
     }
 
     Class<T> type() {

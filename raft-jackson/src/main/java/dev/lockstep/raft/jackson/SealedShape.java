@@ -37,6 +37,10 @@ final class SealedShape extends Shape {
         return byName;
     }
 
+    StoredNames<Shape> byName() {
+        return byName;
+    }
+
     Map<Class<?>, Subtype> subtypes() {
         return byClass;
     }

@@ -7,6 +7,8 @@ import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** The stored names of an interface's subtypes, a record's components or an enum's constants. */
@@ -60,6 +62,11 @@ final class StoredNames<T> {
 
     @Nullable T find(String name) {
         return members.get(name);
+    }
+
+    /** Returns the members by stored name and by alias. */
+    SortedMap<String, T> all() {
+        return new TreeMap<>(members);
     }
 
     T get(String name) {

@@ -189,6 +189,11 @@ public final class Applier {
         return appliedIndex;
     }
 
+    /** Returns the sessions and the log hash. Called on the apply queue. */
+    AppliedState state() {
+        return state;
+    }
+
     /** Enqueues a read. Thread-safe. */
     public void query(PendingRead read) {
         QueryRunner runner = queries;

@@ -114,8 +114,7 @@ public final class ProposalGate {
 
     /** Appends, holds or rejects a forwarded proposal, or returns false to leave it to the core. */
     public boolean intercept(ReplicaId from, ForwardProposal message, long nowNanos) {
-        // A witness has no state machine. Other senders have validated the command themselves.
-        NotDone invalid = from.isWitness() ? validator.refusal(message) : null;
+        NotDone invalid = validator.refusal(from, message);
         if (invalid != null) {
             replies.apply(from, message.id()).invalid(invalid);
             return true;
@@ -161,7 +160,19 @@ public final class ProposalGate {
         }
     }
 
+    /** Checks a local proposal again: the members may have been unknown, or have changed since. */
+    private boolean isHeldBack(Proposal proposal) {
+        NotDone refusal = validator.heldBack(proposal.kind, proposal.payload());
+        if (refusal != null) {
+            local.refuseOffered(refusal);
+        }
+        return refusal != null;
+    }
+
     private void proposeUrgent(Proposal proposal) {
+        if (isHeldBack(proposal)) {
+            return;
+        }
         if (leads() && !memory.mayAppend(proposal.kind, proposal.payload())) {
             local.rejectOffered(local.outOfLogMemory());
         } else {
@@ -399,6 +410,9 @@ public final class ProposalGate {
     }
 
     private void propose(Proposal proposal) {
+        if (isHeldBack(proposal)) {
+            return;
+        }
         Event event = new Event.Propose(Ticket.IN_ORDER, proposal.kind, proposal.payload());
         if (core.role() != Role.LEADER) {
             step.accept(event);

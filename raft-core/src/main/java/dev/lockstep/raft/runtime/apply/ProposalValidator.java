@@ -3,9 +3,11 @@ package dev.lockstep.raft.runtime.apply;
 import dev.lockstep.raft.applied.SessionCommandFormat;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.QuotaUse;
+import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.Map;
@@ -17,33 +19,58 @@ public final class ProposalValidator {
 
     private final StateMachine machine;
 
-    public ProposalValidator(StateMachine machine) {
+    /** Null if the state machine has no command schema. */
+    private final @Nullable HoldBack holdBack;
+
+    public ProposalValidator(StateMachine machine, @Nullable HoldBack holdBack) {
         this.machine = machine;
+        this.holdBack = holdBack;
     }
 
-    /** Returns the failure for an invalid command, or null. */
+    /** Returns the failure for a command that is invalid or held back, or null. */
     public @Nullable NotDone refusal(Payload command) {
         try {
             machine.validateProposal(command);
-            return null;
         } catch (Throwable e) {
-            if (e instanceof NotDone explained
-                    && (explained.reason() == NotDone.Reason.REFUSED
-                            || explained.reason() == NotDone.Reason.BEHIND)) {
-                return explained;
-            }
-            // Malformed input can exhaust a decoder's stack or heap. No state has changed, so
-            // the host can continue.
-            NotDone refusal =
-                    new NotDone(
-                            NotDone.Reason.REFUSED,
-                            "the state machine refused the command ("
-                                    + e
-                                    + "); nothing was done. "
-                                    + "Check that clients and hosts use the same command format");
-            refusal.initCause(e);
-            return refusal;
+            return refusalFor(e);
         }
+        return heldBack(EntryKind.COMMAND, command);
+    }
+
+    /** Returns the failure for a proposal of this host that a member cannot decode, or null. */
+    @Nullable NotDone heldBack(EntryKind kind, Payload payload) {
+        return holdBack == null ? null : heldBack(holdBack.self(), kind, payload);
+    }
+
+    private @Nullable NotDone heldBack(NodeId proposer, EntryKind kind, Payload payload) {
+        if (holdBack == null || !holdBack.checks(proposer)) {
+            return null;
+        }
+        Payload command = commandIn(kind, payload);
+        try {
+            return command == null ? null : holdBack.refusal(proposer, command);
+        } catch (Throwable e) {
+            return refusalFor(e);
+        }
+    }
+
+    private static NotDone refusalFor(Throwable e) {
+        if (e instanceof NotDone explained
+                && (explained.reason() == NotDone.Reason.REFUSED
+                        || explained.reason() == NotDone.Reason.BEHIND)) {
+            return explained;
+        }
+        // Malformed input can exhaust a decoder's stack or heap. No state has changed, so
+        // the host can continue.
+        NotDone refusal =
+                new NotDone(
+                        NotDone.Reason.REFUSED,
+                        "the state machine refused the command ("
+                                + e
+                                + "); nothing was done. "
+                                + "Check that clients and hosts use the same command format");
+        refusal.initCause(e);
+        return refusal;
     }
 
     /** Returns whether a proposal may use the allowance for keep-alives. */
@@ -70,12 +97,24 @@ public final class ProposalValidator {
         }
     }
 
-    @Nullable NotDone refusal(ForwardProposal proposal) {
-        if (proposal.kind() == EntryKind.SESSION_COMMAND) {
-            SessionCommand numbered = SessionCommandFormat.decode(proposal.payload());
-            return numbered == null ? null : refusal(numbered.command());
+    /**
+     * Returns the failure for a forwarded proposal, or null. A witness has no state machine. Other
+     * senders have validated the command, but may not know every member's schema yet.
+     */
+    @Nullable NotDone refusal(ReplicaId from, ForwardProposal proposal) {
+        if (!from.isWitness()) {
+            return heldBack(from.node(), proposal.kind(), proposal.payload());
         }
-        return proposal.kind() == EntryKind.COMMAND ? refusal(proposal.payload()) : null;
+        Payload command = commandIn(proposal.kind(), proposal.payload());
+        return command == null ? null : refusal(command);
+    }
+
+    private static @Nullable Payload commandIn(EntryKind kind, Payload payload) {
+        if (kind == EntryKind.SESSION_COMMAND) {
+            SessionCommand numbered = SessionCommandFormat.decode(payload);
+            return numbered == null ? null : numbered.command();
+        }
+        return kind == EntryKind.COMMAND ? payload : null;
     }
 
     public Class<? extends StateMachine> machineType() {

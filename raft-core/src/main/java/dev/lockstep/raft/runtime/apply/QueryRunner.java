@@ -128,7 +128,7 @@ public final class QueryRunner {
             }
             Payload response =
                     question == null
-                            ? Payload.EMPTY
+                            ? read.inspect(applier.state())
                             : Objects.requireNonNullElse(machine.query(question), Payload.EMPTY);
             if (question != null) {
                 hasCheapQueries = true;

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
+import dev.lockstep.raft.applied.AppliedState;
 import dev.lockstep.raft.applied.SessionCommandFormat;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.model.Entry;
@@ -15,6 +16,7 @@ import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.runtime.apply.ApplyQueue;
 import dev.lockstep.raft.runtime.apply.ProposalValidator;
+import dev.lockstep.raft.runtime.apply.WitnessStateMachine;
 import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.monitor.GroupView;
@@ -307,9 +309,17 @@ public final class GroupHandle implements PendingCall.Group {
     public CompletableFuture<Payload> proposeOnce(
             SessionCommand command, long stream, long position, long after) {
         Objects.requireNonNull(command, "command");
-        ProposalCall<Payload> call = proposalCall((index, response) -> response);
+        ProposalCall<Payload> call =
+                new RepeatableCall(this, command.session(), command.sequence());
         CompletableFuture<Payload> future = call.future();
-        NotDone refusal = refusalOfCommand(command.command());
+        NotDone refusal = invalid(command.command());
+        if (refusal != null && refusal.reason() == NotDone.Reason.REFUSED) {
+            call.notDone(refusal); // unless an earlier attempt has run
+            return future;
+        }
+        if (refusal != null) {
+            loop.metrics().proposalRefused(group, refusal.reason());
+        }
         if (refusal == null) {
             refusal =
                     proposeOnce(
@@ -423,9 +433,26 @@ public final class GroupHandle implements PendingCall.Group {
         return read(query, level, Stamped::new);
     }
 
+    /** Reads a part of Lockstep's own replicated state, linearizably. */
+    CompletableFuture<Stamped> inspect(Function<AppliedState, Payload> part) {
+        if (machineType() == WitnessStateMachine.class) {
+            return CompletableFuture.failedFuture(
+                    new NotDone(NotDone.Reason.WITNESS, "a witness has no state"));
+        }
+        return read(null, part, ReadLevel.LINEARIZABLE, Stamped::new);
+    }
+
     /** Starts a read. Without a query, it only obtains the index. */
     private <T> CompletableFuture<T> read(
             @Nullable Payload query, ReadLevel level, ClientFuture.Mapper<T> mapper) {
+        return read(query, null, level, mapper);
+    }
+
+    private <T> CompletableFuture<T> read(
+            @Nullable Payload query,
+            @Nullable Function<AppliedState, Payload> inspection,
+            ReadLevel level,
+            ClientFuture.Mapper<T> mapper) {
         Payload counted = query == null ? Payload.EMPTY : query;
         NotDone refusal = tooLarge(counted);
         if (refusal == null) {
@@ -446,6 +473,7 @@ public final class GroupHandle implements PendingCall.Group {
                         now + options.proposalTimeout().toNanos(),
                         response,
                         pendingBytes);
+        read.inspecting(inspection);
         lifecycle.submit(true, open -> open.requests().read(read, level), read::fail);
         return response.future();
     }

@@ -1,11 +1,13 @@
 package dev.lockstep.raft.runtime.request;
 
+import dev.lockstep.raft.applied.AppliedState;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.ResultAccount;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +21,8 @@ public final class PendingRead {
 
     public final long startNanos;
     public final long deadlineNanos;
+
+    private @Nullable Function<AppliedState, Payload> inspection;
 
     /** The lease to recheck before delivering the result, or null. */
     private @Nullable LeaseCheck check;
@@ -53,6 +57,16 @@ public final class PendingRead {
         this.pending = caller;
         this.receiver = caller.call();
         this.pendingBytes = pendingBytes;
+    }
+
+    /** Makes a barrier return a part of Lockstep's own state. Called before the read starts. */
+    public void inspecting(@Nullable Function<AppliedState, Payload> part) {
+        inspection = part;
+    }
+
+    /** Returns the result of a barrier. Called on the apply thread. */
+    public Payload inspect(AppliedState state) {
+        return inspection == null ? Payload.EMPTY : inspection.apply(state);
     }
 
     /** Records that the leader has confirmed a read index. Called on the core loop. */

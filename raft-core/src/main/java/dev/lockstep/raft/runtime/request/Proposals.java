@@ -572,7 +572,7 @@ public final class Proposals {
             case NOT_DONE -> {
                 NotDone cause = ReplyFields.cause(reply);
                 if (ReplyFields.isInvalid(reply)) {
-                    rejectOrPostpone(proposal, cause, nowNanos);
+                    refuse(proposal, cause, proposal.retried);
                 } else {
                     notDone(proposal, cause);
                 }
@@ -844,6 +844,26 @@ public final class Proposals {
             finish(proposal, cause);
         } else if (!proposal.finished) {
             postpone(proposal, nowNanos);
+        }
+    }
+
+    /** Ends the proposal that is being offered, because validation has refused it. */
+    public void refuseOffered(NotDone cause) {
+        Proposal proposal = offered.removeLast();
+        refuse(proposal, cause, proposal.retried || proposal.exposed);
+    }
+
+    /** Ends a refused proposal at once: retrying it would block the commands that follow it. */
+    private void refuse(Proposal proposal, NotDone cause, boolean mayHaveRun) {
+        if (mayHaveRun) {
+            finish(
+                    proposal,
+                    new OutcomeUnknown(
+                            "a retry was refused, but an earlier attempt may have taken effect."
+                                    + " The refusal: "
+                                    + cause.getMessage()));
+        } else {
+            finish(proposal, cause);
         }
     }
 

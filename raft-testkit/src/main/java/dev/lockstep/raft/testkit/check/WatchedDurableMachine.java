@@ -3,6 +3,7 @@ package dev.lockstep.raft.testkit.check;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.Note;
@@ -93,6 +94,11 @@ final class WatchedDurableMachine implements DurableStateMachine {
     @Override
     public void validateProposal(Payload command) {
         watched.validateProposal(command);
+    }
+
+    @Override
+    public @Nullable CommandSchema commandSchema() {
+        return watched.commandSchema();
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.lockstep.raft.testkit.check;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.ScheduledCommand;
@@ -58,6 +59,11 @@ final class WatchedStateMachine implements StateMachine {
     @Override
     public void validateProposal(Payload command) {
         machine.validateProposal(command);
+    }
+
+    @Override
+    public @Nullable CommandSchema commandSchema() {
+        return machine.commandSchema();
     }
 
     @Override

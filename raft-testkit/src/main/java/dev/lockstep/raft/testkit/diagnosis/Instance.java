@@ -2,6 +2,7 @@ package dev.lockstep.raft.testkit.diagnosis;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.PreparedQuery;
@@ -66,6 +67,11 @@ final class Instance implements StateMachine {
     @Override
     public void validateProposal(Payload command) {
         machine.validateProposal(command);
+    }
+
+    @Override
+    public @Nullable CommandSchema commandSchema() {
+        return machine.commandSchema();
     }
 
     @Override

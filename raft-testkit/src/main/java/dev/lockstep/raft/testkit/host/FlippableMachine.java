@@ -2,6 +2,7 @@ package dev.lockstep.raft.testkit.host;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.ScheduledCommand;
@@ -59,6 +60,11 @@ class FlippableMachine implements StateMachine {
     @Override
     public void validateProposal(Payload command) {
         machine.validateProposal(command);
+    }
+
+    @Override
+    public @Nullable CommandSchema commandSchema() {
+        return machine.commandSchema();
     }
 
     @Override

@@ -1,0 +1,163 @@
+package dev.lockstep.raft.jackson;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The JSON that a shape accepts, in stored names alone, so that another release can read it.
+ *
+ * <p>The text is {@code ["json/1", node...]}, with the root first. A node is its kind and its
+ * members: {@code ["record", "amount", 2, 1, "item", 3, 0]}. A member is a stored name or an alias,
+ * the index of its node, and for a record either the number of a required component, which its
+ * aliases share, or 0. The kind of a built-in value is its simple class name.
+ */
+record SchemaGraph(List<Node> nodes) {
+    static final String RECORD = "record";
+    static final String SEALED = "sealed";
+    static final String ENUM = "enum";
+    static final String ARRAY = "array";
+    static final String MAP = "map";
+
+    /** A value type of the application, whose parser another release cannot run. */
+    static final String TEXT = "text";
+
+    static final String KEY = "k";
+    static final String VALUE = "v";
+
+    private static final String FORMAT = "json/1";
+    private static final JsonFactory JSON = new JsonFactory();
+
+    record Node(String kind, SortedMap<String, Member> members) {}
+
+    record Member(int node, int required) {}
+
+    static SchemaGraph of(Shape root) {
+        Builder builder = new Builder();
+        builder.indexOf(root);
+        return new SchemaGraph(builder.nodes);
+    }
+
+    Node root() {
+        return nodes.get(0);
+    }
+
+    private static final class Builder {
+        final List<Node> nodes = new ArrayList<>();
+        final IdentityHashMap<Shape, Integer> indexes = new IdentityHashMap<>();
+
+        int indexOf(Shape shape) {
+            if (shape instanceof OptionalShape optional) {
+                return indexOf(optional.content());
+            }
+            Integer known = indexes.putIfAbsent(shape, nodes.size());
+            if (known != null) {
+                return known;
+            }
+            int index = nodes.size();
+            SortedMap<String, Member> members = new TreeMap<>();
+            nodes.add(new Node("", members)); // a type may contain itself
+            nodes.set(index, new Node(describe(shape, members), members));
+            return index;
+        }
+
+        /** Adds the members of a shape, and returns its kind. */
+        private String describe(Shape shape, Map<String, Member> members) {
+            if (shape instanceof RecordShape record) {
+                Map<Integer, Integer> numbers = new TreeMap<>();
+                for (var named : record.positions().all().entrySet()) {
+                    RecordShape.Component component = record.components().get(named.getValue());
+                    int required = 0;
+                    if (!component.nullable() && component.shape().empty() == null) {
+                        int next = numbers.size() + 1;
+                        required = numbers.computeIfAbsent(named.getValue(), position -> next);
+                    }
+                    members.put(named.getKey(), new Member(indexOf(component.shape()), required));
+                }
+                return RECORD;
+            } else if (shape instanceof SealedShape sealed) {
+                sealed.byName().all().forEach((name, type) -> members.put(name, member(type)));
+                return SEALED;
+            } else if (shape instanceof SequenceShape sequence) {
+                members.put(VALUE, member(sequence.elements()));
+                return ARRAY;
+            } else if (shape instanceof KeyedShape keyed) {
+                Shape values = keyed.values();
+                members.put(values == null ? VALUE : KEY, member(keyed.keys()));
+                if (values != null) {
+                    members.put(VALUE, member(values));
+                }
+                return values == null ? ARRAY : MAP;
+            } else if (shape instanceof ScalarShape<?> scalar) {
+                StoredNames<?> constants = scalar.constants();
+                if (constants == null) {
+                    return scalar.isBuiltIn() ? scalar.type().getSimpleName() : TEXT;
+                }
+                constants.all().keySet().forEach(name -> members.put(name, new Member(0, 0)));
+                return ENUM;
+            }
+            return "any";
+        }
+
+        private Member member(Shape shape) {
+            return new Member(indexOf(shape), 0);
+        }
+    }
+
+    String text() {
+        StringWriter text = new StringWriter();
+        try (JsonGenerator out = JSON.createGenerator(text)) {
+            out.writeStartArray();
+            out.writeString(FORMAT);
+            for (Node node : nodes) {
+                out.writeStartArray();
+                out.writeString(node.kind());
+                for (var member : node.members().entrySet()) {
+                    out.writeString(member.getKey());
+                    out.writeNumber(member.getValue().node());
+                    out.writeNumber(member.getValue().required());
+                }
+                out.writeEndArray();
+            }
+            out.writeEndArray();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return text.toString();
+    }
+
+    /** Reads the result of {@link #text}, or returns null for anything else. */
+    static @Nullable SchemaGraph parse(String text) {
+        List<Node> nodes = new ArrayList<>();
+        try (JsonParser in = JSON.createParser(text)) {
+            if (in.nextToken() != JsonToken.START_ARRAY || !FORMAT.equals(in.nextTextValue())) {
+                return null;
+            }
+            while (in.nextToken() == JsonToken.START_ARRAY) {
+                Node node = new Node(String.valueOf(in.nextTextValue()), new TreeMap<>());
+                for (String name = in.nextTextValue(); name != null; name = in.nextTextValue()) {
+                    node.members().put(name, new Member(in.nextIntValue(-1), in.nextIntValue(0)));
+                }
+                nodes.add(node);
+            }
+        } catch (IOException e) {
+            return null;
+        }
+        boolean linked =
+                nodes.stream()
+                        .flatMap(node -> node.members().values().stream())
+                        .allMatch(member -> member.node() >= 0 && member.node() < nodes.size());
+        return linked && !nodes.isEmpty() ? new SchemaGraph(nodes) : null;
+    }
+}
