@@ -11,7 +11,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 final class Inventory
-        extends JsonStateMachine<Inventory.State, Inventory.Change, Inventory.Count, Inventory.Result> {
+        extends JsonStateMachine<
+                Inventory.State, Inventory.Change, Inventory.Count, Inventory.Result> {
     sealed interface Change {}
 
     record Add(String item, int amount) implements Change {}

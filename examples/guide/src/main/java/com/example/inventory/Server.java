@@ -51,8 +51,12 @@ public final class Server {
             var call =
                     switch (exchange.getRequestMethod()) {
                         case "POST" -> {
- int amount = Integer.parseInt(body);
- yield inventory.propose(order == null ? new Add(name, amount) : new Reserve(order, name, amount)); }
+                            int amount = Integer.parseInt(body);
+                            yield inventory.propose(
+                                    order == null
+                                            ? new Add(name, amount)
+                                            : new Reserve(order, name, amount));
+                        }
                         case "PUT" -> inventory.propose(new Inventory.Confirm(name));
                         default -> inventory.read(new Inventory.Count(name));
                     };

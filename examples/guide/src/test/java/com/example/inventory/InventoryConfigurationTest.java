@@ -21,7 +21,9 @@ class InventoryConfigurationTest {
         for (long expected : new long[] {5, 10}) {
             try (var context = SpringApplication.run(Shop.class, storage)) {
                 var stock = context.getBean(Shop.class).stock();
-                assertEquals(new Inventory.Available(expected), stock.propose(new Inventory.Add("apple", 5)).join());
+                assertEquals(
+                        new Inventory.Available(expected),
+                        stock.propose(new Inventory.Add("apple", 5)).join());
             }
         }
     }

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.jspecify.annotations.Nullable;
 
 /** Writes and reads whole JSON documents of one type. This class is thread-safe. */
 final class JsonFormat<T> implements Codec<T>, DescribedFormat {
@@ -35,6 +36,7 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
     private final Purpose purpose;
     private final Shape shape;
     private final JsonFactory factory;
+    private volatile @Nullable Object initial;
 
     /** Created on first use. Threads that race create equal ones. */
     private volatile @Nullable CommandSchema schema;
@@ -144,7 +146,12 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
         try (JsonParser in = factory.createParser(source)) {
             try {
                 in.nextToken();
-                T value = (T) shape.read(in, purpose);
+                T value =
+                        (T)
+                                shape.read(
+                                        purpose == Purpose.STATE ? new SnapshotParser(in) : in,
+                                        purpose,
+                                        initial);
                 if (in.nextToken() != null) {
                     throw new IllegalArgumentException("more data follows the value");
                 }
@@ -155,9 +162,13 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
         }
     }
 
+    /** Returns a copy of the initial state, and keeps another for {@link SnapshotParser}. */
     @SuppressWarnings("unchecked") // the shape is that of T
     T copy(T value) {
         try {
+            if (initial == null) {
+                initial = shape.copyValue(value);
+            }
             return (T) shape.copyValue(value);
         } catch (StackOverflowError e) {
             throw new IllegalArgumentException(

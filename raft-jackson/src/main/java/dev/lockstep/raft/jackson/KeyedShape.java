@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.Spliterator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The declared type gives the {@link Order}, and equal values have equal bytes. The exception is
  * a plain {@code Set} or {@code Map} in the state: the logic may rely on the order of the instance
  * that it put there, so that order is stored, as {@code {"linked":[...]}} or {@code
- * {"sorted":[...]}}.
+ * {"sorted":[...]}}. A missing one has the order of its counterpart in the initial state, as it
+ * does on a replica that replays the log.
  */
 final class KeyedShape extends Shape {
     private final Order declared;
@@ -29,6 +31,9 @@ final class KeyedShape extends Shape {
 
     /** Null for a set. */
     private final @Nullable Shape values;
+
+    /** If set, an empty value in canonical order is stored, since a missing one may get another. */
+    private volatile boolean orderedInInitialState;
 
     KeyedShape(Order declared, Shape keys, @Nullable Shape values) {
         this.declared = declared;
@@ -59,7 +64,9 @@ final class KeyedShape extends Shape {
     }
 
     private Collection<?> itemsOf(Object value, Order order) {
-        if (order == Order.INSERTION || comparatorOf(value) instanceof Shape) {
+        if (order == Order.INSERTION
+                || value instanceof LazilyOrdered
+                || comparatorOf(value) instanceof Shape) {
             return itemsOf(value);
         }
         List<?> items = new ArrayList<>(itemsOf(value));
@@ -85,6 +92,18 @@ final class KeyedShape extends Shape {
     }
 
     Order orderOf(Object value, Purpose purpose) {
+        Order reported = reportedOrder(value, purpose);
+        if (reported != Order.CANONICAL
+                || purpose != Purpose.STATE
+                || value instanceof LazilyOrdered
+                || comparatorOf(value) != null
+                || keysOf(value).spliterator().hasCharacteristics(Spliterator.SORTED)) {
+            return reported;
+        }
+        return UndeclaredOrder.of(value, keys);
+    }
+
+    private Order reportedOrder(Object value, Purpose purpose) {
         if (purpose != Purpose.STATE) {
             return declared;
         }
@@ -137,22 +156,62 @@ final class KeyedShape extends Shape {
         if (values == null) {
             Set<@Nullable Object> set = order.newSet(keys);
             while (in.nextToken() != JsonToken.END_ARRAY) {
-                set.add(keys.read(in, purpose));
+                load(set, keys.read(in, purpose));
                 checkDistinct(++count, set.size());
             }
             return set;
         }
         Map<@Nullable Object, @Nullable Object> map = order.newMap(keys);
+        Map<?, ?> initial =
+                SnapshotParser.initial(in) instanceof Map<?, ?> counterpart
+                        ? counterpart
+                        : Map.of();
         while (in.nextToken() != JsonToken.END_ARRAY) {
             expect(in, JsonToken.START_ARRAY);
             in.nextToken();
             Object key = keys.read(in, purpose);
             in.nextToken();
-            map.put(key, values.read(in, purpose));
+            Object counterpart = key == null || initial.isEmpty() ? null : initial.get(key);
+            load(map, key, values.read(in, purpose, counterpart));
             checkDistinct(++count, map.size());
             expectNext(in, JsonToken.END_ARRAY);
         }
         return map;
+    }
+
+    static void load(Set<@Nullable Object> set, @Nullable Object element) {
+        if (set instanceof CanonicalMap.Keys canonical) {
+            canonical.map().load(element, null);
+        } else {
+            set.add(element);
+        }
+    }
+
+    static void load(
+            Map<@Nullable Object, @Nullable Object> map,
+            @Nullable Object key,
+            @Nullable Object value) {
+        if (map instanceof CanonicalMap canonical) {
+            canonical.load(key, value);
+        } else {
+            map.put(key, value);
+        }
+    }
+
+    /** Consumes a value, and returns whether it is an empty set or map in any order. */
+    static boolean skipEmpty(JsonParser in) throws IOException {
+        boolean ordered = in.nextToken() == JsonToken.START_OBJECT;
+        if (ordered) {
+            String name = in.nextFieldName();
+            if (!Order.INSERTION.storedName.equals(name)
+                    && !Order.NATURAL.storedName.equals(name)) {
+                return false;
+            }
+            in.nextToken();
+        }
+        return in.currentToken() == JsonToken.START_ARRAY
+                && in.nextToken() == JsonToken.END_ARRAY
+                && (!ordered || in.nextToken() == JsonToken.END_OBJECT);
     }
 
     static void checkDistinct(int added, int size) {
@@ -163,7 +222,12 @@ final class KeyedShape extends Shape {
 
     @Override
     Object copyValue(Object value) {
-        Order order = orderOf(value, Purpose.STATE);
+        // Release 0.3.0 sorts what reports no order, and its replicas must start from the same
+        // state.
+        Order order = reportedOrder(value, Purpose.STATE);
+        if (order != declared) {
+            orderedInInitialState = true;
+        }
         if (values == null) {
             Set<@Nullable Object> set = order.newSet(keys);
             for (Object element : (Set<?>) value) {
@@ -216,11 +280,22 @@ final class KeyedShape extends Shape {
 
     @Override
     Object empty() {
-        return values == null ? declared.newSet(keys) : declared.newMap(keys);
+        return emptyLike(null);
+    }
+
+    @Override
+    Object emptyLike(@Nullable Object initial) {
+        Order order =
+                initial != null && orderedInInitialState
+                        ? orderOf(initial, Purpose.STATE)
+                        : declared;
+        return values == null ? order.newSet(keys) : order.newMap(keys);
     }
 
     @Override
     boolean isEmpty(Object value, Purpose purpose) {
-        return keysOf(value).isEmpty() && orderOf(value, purpose) == declared;
+        return !orderedInInitialState
+                && keysOf(value).isEmpty()
+                && orderOf(value, purpose) == declared;
     }
 }

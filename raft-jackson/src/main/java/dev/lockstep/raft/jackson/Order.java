@@ -56,13 +56,11 @@ enum Order {
 
     /** Returns whether a value is a set or map whose order can differ between processes. */
     static boolean isUnspecified(@Nullable Object value) {
-        if (value instanceof Map<?, ?> map) {
-            return !(map instanceof EnumMap<?, ?>) && isUnspecified(map.keySet());
-        }
-        return value instanceof Set<?> set
-                && !set.isEmpty()
-                && !(set instanceof EnumSet<?>)
-                && !set.spliterator().hasCharacteristics(Spliterator.ORDERED);
+        return value != null
+                && (value instanceof Map<?, ?> map ? map.keySet() : value) instanceof Set<?> keys
+                && !keys.isEmpty()
+                && !keys.spliterator().hasCharacteristics(Spliterator.ORDERED)
+                && UndeclaredOrder.isUnspecified(value);
     }
 
     static Order named(String storedName) {
@@ -77,7 +75,7 @@ enum Order {
     @SuppressWarnings({"unchecked", "rawtypes"}) // the keys of an EnumMap are enum constants
     Map<@Nullable Object, @Nullable Object> newMap(Shape keys) {
         return switch (this) {
-            case CANONICAL -> new TreeMap<>(keys);
+            case CANONICAL -> keys.suitsHashIndex() ? new CanonicalMap(keys) : new TreeMap<>(keys);
             case NATURAL -> new TreeMap<>();
             case INSERTION -> new LinkedHashMap<>();
             case ENUM -> new EnumMap(((ScalarShape<?>) keys).type());
@@ -87,7 +85,8 @@ enum Order {
     @SuppressWarnings({"unchecked", "rawtypes"}) // the elements of an EnumSet are enum constants
     Set<@Nullable Object> newSet(Shape keys) {
         return switch (this) {
-            case CANONICAL -> new TreeSet<>(keys);
+            case CANONICAL ->
+                    keys.suitsHashIndex() ? new CanonicalMap(keys).asSet() : new TreeSet<>(keys);
             case NATURAL -> new TreeSet<>();
             case INSERTION -> new LinkedHashSet<>();
             case ENUM -> EnumSet.noneOf((Class) ((ScalarShape<?>) keys).type());

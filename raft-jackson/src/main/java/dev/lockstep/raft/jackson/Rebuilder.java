@@ -133,14 +133,14 @@ final class Rebuilder {
         if (layout.kind == Layout.Kind.SET) {
             Set<@Nullable Object> set = capture.order(slot).newSet(first.shape);
             for (int at : items) {
-                set.add(at(first, at));
+                KeyedShape.load(set, at(first, at));
             }
             KeyedShape.checkDistinct(items.length, set.size());
             return set;
         }
         Map<@Nullable Object, @Nullable Object> map = capture.order(slot).newMap(first.shape);
         for (int at : items) {
-            map.put(at(first, at), at(layout.parts[1], capture.next(at)));
+            KeyedShape.load(map, at(first, at), at(layout.parts[1], capture.next(at)));
         }
         KeyedShape.checkDistinct(items.length, map.size());
         return map;

@@ -11,6 +11,7 @@ import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,7 @@ final class RecordShape extends Shape {
     private final List<Component> sorted = new ArrayList<>();
 
     private volatile boolean warnedOfLostOrder;
+    private volatile boolean warnedOfChangedValue;
 
     record Component(String name, Field field, Shape shape, boolean nullable) {
         // An accessor may be overridden to return something other than the stored value.
@@ -148,21 +150,29 @@ final class RecordShape extends Shape {
         expect(in, JsonToken.START_OBJECT);
         @Nullable Object[] values = new Object[declared.size()];
         boolean[] present = new boolean[values.length];
+        Object initial = SnapshotParser.initial(in);
         while (in.nextToken() == JsonToken.FIELD_NAME) {
-            int position = positions.get(in.currentName());
+            String name = in.currentName();
+            // The next release stores the order of a set or map that it adds, even while unused.
+            if (purpose == Purpose.STATE
+                    && positions.find(name) == null
+                    && KeyedShape.skipEmpty(in)) {
+                continue;
+            }
+            int position = positions.get(name);
             Component component = declared.get(position);
             if (present[position]) {
                 throw new IllegalArgumentException("\"" + component.name() + "\" appears twice");
             }
             present[position] = true;
             if (in.nextToken() != JsonToken.VALUE_NULL || !component.nullable()) {
-                values[position] = component.shape().read(in, purpose);
+                values[position] = component.shape().read(in, purpose, partOf(initial, component));
             }
         }
         for (int i = 0; i < values.length; i++) {
             Component component = declared.get(i);
             if (!present[i] && !component.nullable()) {
-                values[i] = component.shape().empty();
+                values[i] = component.shape().emptyLike(partOf(initial, component));
                 if (values[i] == null) {
                     throw new IllegalArgumentException(
                             "the component \""
@@ -177,7 +187,32 @@ final class RecordShape extends Shape {
         if (purpose != Purpose.RESULT && !warnedOfLostOrder) {
             warnOfLostOrder(record, values);
         }
+        if (purpose == Purpose.STATE && !warnedOfChangedValue) {
+            warnOfChangedValue(record, values);
+        }
         return record;
+    }
+
+    private @Nullable Object partOf(@Nullable Object record, Component component) {
+        return record != null && type.isInstance(record) ? component.of(record) : null;
+    }
+
+    /** Reports a constructor that changes a value again, although it was stored as constructed. */
+    private void warnOfChangedValue(Object record, @Nullable Object[] arguments) {
+        for (int i = 0; i < arguments.length; i++) {
+            Component component = declared.get(i);
+            if (component.shape() instanceof ScalarShape<?>
+                    && !Objects.deepEquals(component.of(record), arguments[i])) {
+                warnedOfChangedValue = true;
+                LOG.warn(
+                        "The constructor of {} changed the stored value of \"{}\" during a restore,"
+                                + " so this replica can differ from those that kept running. A"
+                                + " constructor must leave its own results unchanged: move the"
+                                + " conversion to a factory method",
+                        type.getName(),
+                        component.field().getName());
+            }
+        }
     }
 
     /**

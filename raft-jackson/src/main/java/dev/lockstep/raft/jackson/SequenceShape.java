@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.Iterator;
@@ -44,8 +45,12 @@ final class SequenceShape extends Shape {
     Object readValue(JsonParser in, Purpose purpose) throws IOException {
         expect(in, JsonToken.START_ARRAY);
         Collection<@Nullable Object> sequence = empty();
+        Iterator<?> initial =
+                SnapshotParser.initial(in) instanceof Collection<?> counterpart
+                        ? counterpart.iterator()
+                        : Collections.emptyIterator();
         while (in.nextToken() != JsonToken.END_ARRAY) {
-            sequence.add(elements.read(in, purpose));
+            sequence.add(elements.read(in, purpose, initial.hasNext() ? initial.next() : null));
         }
         return sequence;
     }

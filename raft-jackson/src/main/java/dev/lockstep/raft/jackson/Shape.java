@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * its values: total, consistent with {@code equals}, and the same in every process.
  */
 abstract class Shape implements Comparator<@Nullable Object> {
+    private volatile @Nullable Boolean suitsHashIndex;
+
     abstract void writeValue(Object value, JsonGenerator out, Purpose purpose) throws IOException;
 
     /** Reads from the current token, and leaves the parser on the value's last token. */
@@ -29,6 +31,21 @@ abstract class Shape implements Comparator<@Nullable Object> {
     /** Returns the value of a record component that is not stored, or null if it is required. */
     @Nullable Object empty() {
         return null;
+    }
+
+    /** Returns the empty value of a component that has the given value in the initial state. */
+    @Nullable Object emptyLike(@Nullable Object initial) {
+        return empty();
+    }
+
+    /** Returns {@link KeyEquality#suitsHashIndex}, which needs all shapes to be complete. */
+    final boolean suitsHashIndex() {
+        Boolean suits = suitsHashIndex;
+        if (suits == null) {
+            suits = KeyEquality.suitsHashIndex(this);
+            suitsHashIndex = suits;
+        }
+        return suits;
     }
 
     /** Returns whether {@link #empty} can stand in for the value. */
@@ -47,8 +64,16 @@ abstract class Shape implements Comparator<@Nullable Object> {
     }
 
     final @Nullable Object read(JsonParser in, Purpose purpose) throws IOException {
+        return read(in, purpose, null);
+    }
+
+    /** Reads a value that has the given counterpart in the initial state. */
+    final @Nullable Object read(JsonParser in, Purpose purpose, @Nullable Object initial)
+            throws IOException {
         if (in.currentToken() != JsonToken.VALUE_NULL) {
-            return readValue(in, purpose);
+            return in instanceof SnapshotParser snapshot
+                    ? snapshot.read(this, initial)
+                    : readValue(in, purpose);
         }
         checkNullAllowed(purpose);
         return null;

@@ -40,7 +40,11 @@ class ScheduledCommandTest {
     private static final Duration MONTH = Duration.ofDays(30);
 
     private SimulatedEnvironment environment;
-    private final RaftCluster cluster = new RaftCluster(3, nodes -> environment = new SimulatedEnvironment(nodes, Long.getLong("seed", 1)));
+    private final RaftCluster cluster =
+            new RaftCluster(
+                    3,
+                    nodes ->
+                            environment = new SimulatedEnvironment(nodes, Long.getLong("seed", 1)));
     private final Logger logger =
             (Logger) LoggerFactory.getLogger("dev.lockstep.raft.runtime.replica.CommandScheduler");
     private final ListAppender<ILoggingEvent> logged = new ListAppender<>();
@@ -187,12 +191,15 @@ class ScheduledCommandTest {
     @ValueSource(booleans = {false, true})
     void quiescentGroupWakesForItsDeadline(boolean leaderDies) {
         Set<String> quiescent = new HashSet<>();
-        cluster.listener(node -> new RaftListener() {
-            @Override
-            public void sleeps(GroupId id, boolean asleep) {
-                boolean unused = asleep ? quiescent.add(node) : quiescent.remove(node);
-            }
-        });
+        cluster.listener(
+                node ->
+                        new RaftListener() {
+                            @Override
+                            public void sleeps(GroupId id, boolean asleep) {
+                                boolean unused =
+                                        asleep ? quiescent.add(node) : quiescent.remove(node);
+                            }
+                        });
         cluster.options(RaftOptions.defaults().with().sleepAfter(Duration.ofSeconds(2)).build());
         open(Alarms::new);
         long due = set(60_000);
@@ -234,7 +241,8 @@ class ScheduledCommandTest {
     void commandWaitsForDiskSpace() {
         open(Alarms::new);
         long due = set(20_000);
-        List<SimulatedDisk> disks = cluster.nodes().stream().map(node -> environment.disk(NodeId.of(node))).toList();
+        List<SimulatedDisk> disks =
+                cluster.nodes().stream().map(node -> environment.disk(NodeId.of(node))).toList();
         disks.forEach(disk -> disk.setCapacity(disk.usedBytes()));
         CompletableFuture<?> unused = group.onLeader().propose(Payload.of("x".repeat(500_000)));
         pass(60_000);
