@@ -51,5 +51,10 @@
             <artifactId>raft-harness</artifactId>
             <scope>test</scope>
         </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-storage-tools</artifactId>
+            <scope>test</scope>
+        </dependency>
     </dependencies>
 </project>

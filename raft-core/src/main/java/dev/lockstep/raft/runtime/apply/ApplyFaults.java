@@ -27,7 +27,12 @@ public final class ApplyFaults {
                         + Throwables.text(cause)
                         + ". The entry is committed and skipping it would make the replicas "
                         + "diverge, so this replica has stopped before it. Fix the state "
-                        + "machine and open the group again.");
+                        + "machine and open the group again. To reproduce the failure, stop this "
+                        + "host and use raft-storage-tools: Replay.of(directory, \""
+                        + group
+                        + "\").open(...).runTo("
+                        + at.index()
+                        + "). See docs/guides/replay.md, also for rolling out the fix.");
     }
 
     static NotDone queryFailed(GroupId group, Throwable cause) {

@@ -105,33 +105,52 @@ public final class BackupReader implements ReplicaData {
 
     @Override
     public void entries(EntryConsumer consumer) throws IOException {
-        if (header.entries() == 0) {
-            return; // skipping the snapshot would read all of it
+        try (EntryCursor cursor = openEntries()) {
+            for (Entry entry = cursor.next(); entry != null; entry = cursor.next()) {
+                consumer.accept(List.of(entry));
+            }
         }
-        try (CountingStream counted = new CountingStream(file)) {
+    }
+
+    /** Opens the entries after the snapshot. */
+    public EntryCursor openEntries() throws IOException {
+        if (header.entries() == 0) {
+            return () -> null; // skipping the snapshot would read all of it
+        }
+        CountingStream counted = new CountingStream(file);
+        try {
             counted.skipNBytes(headerBytes + header.snapshotBytes());
-            DataInputStream in = new DataInputStream(counted);
-            long end = bytes - BackupHeader.TRAILER_BYTES;
-            for (long i = 0; i < header.entries(); i++) {
+        } catch (IOException e) {
+            counted.close();
+            throw e;
+        }
+        return new EntryCursor() {
+            private final DataInputStream in = new DataInputStream(counted);
+            private long left = header.entries();
+
+            @Override
+            public @Nullable Entry next() throws IOException {
+                if (left <= 0) {
+                    return null;
+                }
+                left--;
                 int code = in.readByte();
                 long term = in.readLong();
                 long index = in.readLong();
                 long timestampMillis = in.readLong();
                 int size = in.readInt();
-                if (size < 0 || size > end - counted.read) {
+                if (size < 0 || size > bytes - BackupHeader.TRAILER_BYTES - counted.read) {
                     throw corrupt(file, "invalid entry size " + size);
                 }
-                byte[] payload = in.readNBytes(size);
-                consumer.accept(
-                        List.of(
-                                new Entry(
-                                        term,
-                                        index,
-                                        EntryKind.ofCode(code),
-                                        timestampMillis,
-                                        Payload.wrap(payload))));
+                Payload payload = Payload.wrap(in.readNBytes(size));
+                return new Entry(term, index, EntryKind.ofCode(code), timestampMillis, payload);
             }
-        }
+
+            @Override
+            public void close() throws IOException {
+                in.close();
+            }
+        };
     }
 
     private void check() throws IOException {

@@ -24,6 +24,7 @@ final class DataDirectory implements Closeable {
     private final Path path;
     private final Closeable lock;
     private @Nullable LogSummary summary;
+    private @Nullable Path movedVolume;
 
     private DataDirectory(Path path, Closeable lock) {
         this.path = path;
@@ -38,6 +39,22 @@ final class DataDirectory implements Closeable {
         } catch (NoSuchFileException e) {
             return new DataDirectory(path, () -> {}); // no host has ever used it
         }
+    }
+
+    /**
+     * Opens a directory whose lock the caller holds.
+     *
+     * @param movedVolume replaces the recorded path of the snapshot volume, unless it is null
+     */
+    static DataDirectory lockedElsewhere(Path path, @Nullable Path movedVolume) {
+        DataDirectory directory = new DataDirectory(path, () -> {});
+        directory.movedVolume = movedVolume;
+        return directory;
+    }
+
+    /** Returns whether a directory belongs to a host. */
+    static boolean hasIdentity(Path path) throws IOException {
+        return StorageInspection.identity(OverlayDisk.of(path)) != null;
     }
 
     /** Opens a directory with an exclusive lock, for commands that change or retire it. */
@@ -106,7 +123,7 @@ final class DataDirectory implements Closeable {
 
     /** Returns the separate snapshot directory, or null if the snapshots are beside the log. */
     @Nullable Path snapshotVolume() throws IOException {
-        return StorageInspection.snapshotDirectory(view());
+        return movedVolume != null ? movedVolume : StorageInspection.snapshotDirectory(view());
     }
 
     /** Returns a view of the snapshot volume, or refuses one that a host would refuse. */

@@ -1,7 +1,8 @@
 /**
  * The {@code lockstep-storage} command, which inspects, backs up and repairs the data directory of
  * a stopped host. Commands run on the main thread. See {@code docs/operations/backup-recovery.md}
- * for the procedures.
+ * for the procedures. {@link dev.lockstep.raft.storage.tools.Replay} loads the same data into an
+ * application's state machine.
  */
 @NullMarked
 package dev.lockstep.raft.storage.tools;

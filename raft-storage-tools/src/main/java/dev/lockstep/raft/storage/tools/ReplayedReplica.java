@@ -1,0 +1,260 @@
+package dev.lockstep.raft.storage.tools;
+
+import dev.lockstep.raft.applied.AppliedState;
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.PublishedEvent;
+import dev.lockstep.raft.model.StateHash;
+import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.node.Codecs;
+import dev.lockstep.raft.runtime.backup.EntryCursor;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.DurableStateMachine;
+import dev.lockstep.raft.spi.SnapshotReader;
+import dev.lockstep.raft.spi.SnapshotSection;
+import dev.lockstep.raft.spi.StateHasher;
+import dev.lockstep.raft.spi.StateMachine;
+import java.io.BufferedInputStream;
+import java.io.Closeable;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A state machine and its sessions at one index of a stored log. */
+final class ReplayedReplica<C, R> implements Closeable {
+    private final String name;
+    private final ReplaySource source;
+    private final Supplier<? extends StateMachine> machines;
+    private final Codecs<C, ?, R> codecs;
+    private final long committedIndex;
+
+    private @Nullable StateMachine machine;
+    private @Nullable StateHasher hasher;
+    private AppliedState state = new AppliedState();
+    private EntryCursor entries = () -> null;
+    private long index;
+
+    /** False from the start of a change until its end, so that a failure leaves it false. */
+    private boolean usable;
+
+    private boolean closed;
+
+    ReplayedReplica(
+            String name,
+            ReplaySource source,
+            Supplier<? extends StateMachine> machines,
+            Codecs<C, ?, R> codecs) {
+        this.name = name;
+        this.source = source;
+        this.machines = machines;
+        this.codecs = codecs;
+        this.committedIndex = source.committedIndex();
+    }
+
+    ReplaySource source() {
+        return source;
+    }
+
+    long index() {
+        return index;
+    }
+
+    StateMachine machine() {
+        return Objects.requireNonNull(machine);
+    }
+
+    @Nullable StateHasher hasher() {
+        return hasher;
+    }
+
+    /** Returns the hashes of the log and the sessions, or null before the first entry. */
+    @Nullable StateHash libraryHash() {
+        return state.index() == 0 ? null : state.hash(OptionalLong.empty());
+    }
+
+    boolean isUsable() {
+        return usable;
+    }
+
+    void checkUsable() {
+        checkOpen();
+        if (!usable) {
+            throw new IllegalStateException(
+                    "the replay failed after index "
+                            + index
+                            + ", so its state is unknown. Call runTo to load it again.");
+        }
+    }
+
+    private void checkOpen() {
+        if (closed) {
+            throw new IllegalStateException("the replay of " + name + " is closed");
+        }
+    }
+
+    /** Rebuilds the state at an index from the latest start at or before it. */
+    void reloadAt(long target) throws IOException {
+        load(Objects.requireNonNull(source.starts().floor(target)));
+        advanceTo(target);
+    }
+
+    void advanceTo(long target) throws IOException {
+        while (index < target) {
+            ReplayStep<C, R> unused = apply(read());
+        }
+    }
+
+    /** Replaces the state machine with a new one at one of the source's starts. */
+    void load(long start) throws IOException {
+        checkOpen();
+        usable = false;
+        StateMachine previous = machine;
+        release();
+        StateMachine fresh = Objects.requireNonNull(machines.get(), "the supplier returned null");
+        if (fresh == previous) {
+            throw new IllegalArgumentException(
+                    "the supplier returned the same state machine again; it must create a new one");
+        }
+        machine = fresh;
+        hasher = fresh.stateHasher();
+        state = new AppliedState();
+        if (fresh instanceof DurableStateMachine durable) {
+            if (!durable.open().isEmpty()) {
+                throw new RefusedException(
+                        "the store of this durable state machine belongs to a replica, and a replay"
+                                + " would overwrite it. Nothing was changed. Use an empty store.");
+            }
+            durable.clear(); // an earlier replay leaves state, but no notes
+        }
+        if (start > 0) {
+            restore(start);
+        }
+        entries = source.entriesAfter(start);
+        index = start;
+        usable = true;
+    }
+
+    private void restore(long start) throws IOException {
+        String snapshot = "the snapshot at index " + start + " in " + name;
+        try (InputStream in = new BufferedInputStream(source.openSnapshot(start))) {
+            SnapshotReader reader = new SnapshotReader(in, snapshot);
+            if (reader.meta().byReference()) {
+                throw new RefusedException(
+                        snapshot
+                                + " holds no state: it refers to a durable state machine's store.");
+            }
+            state.restore(Payload.wrap(reader.section(SnapshotSection.REPLICATED).readAllBytes()));
+            try {
+                machine().restore(new DataInputStream(reader.section(SnapshotSection.APPLICATION)));
+            } catch (IOException | RuntimeException e) {
+                StorageException damage = reader.damage();
+                throw damage != null
+                        ? damage
+                        : new IOException(
+                                "the state machine could not restore " + snapshot + ": " + e, e);
+            }
+            reader.finish();
+        }
+        commit();
+    }
+
+    /** Reads the next entry, which must exist. The caller passes it to {@link #apply}. */
+    Entry read() throws IOException {
+        usable = false;
+        return Objects.requireNonNull(entries.next(), "the log ends early");
+    }
+
+    /** Applies an entry, and returns null if it does not reach the state machine. */
+    @Nullable ReplayStep<C, R> apply(Entry entry) throws IOException {
+        List<ReplayStep<C, R>> ran = new ArrayList<>(1);
+        Payload unused =
+                state.apply(
+                        entry,
+                        command -> {
+                            ran.add(run(entry, command));
+                            return ran.get(0).encodedResult();
+                        });
+        commit();
+        index = entry.index();
+        usable = true;
+        return ran.isEmpty() ? null : ran.get(0);
+    }
+
+    private ReplayStep<C, R> run(Entry entry, Payload payload) {
+        Command command = new Command(entry.position(), entry.timestampMillis(), payload);
+        List<PublishedEvent> events = new ArrayList<>();
+        Payload result;
+        try {
+            result =
+                    machine()
+                            .apply(
+                                    command,
+                                    (topic, data) ->
+                                            events.add(
+                                                    new PublishedEvent(
+                                                            topic,
+                                                            Payload.wrap(data.toByteArray()))));
+        } catch (OutOfMemoryError e) {
+            throw e;
+        } catch (Throwable e) {
+            throw new ReplayException(
+                    "the state machine threw at index "
+                            + entry.index()
+                            + " of "
+                            + name
+                            + ", command "
+                            + ReplayStep.describe(codecs.commands(), payload)
+                            + ": "
+                            + e,
+                    command,
+                    e);
+        }
+        return new ReplayStep<>(
+                codecs,
+                command,
+                Objects.requireNonNullElse(result, Payload.EMPTY),
+                events,
+                entry.index() > committedIndex);
+    }
+
+    private void commit() throws IOException {
+        if (machine instanceof DurableStateMachine durable) {
+            durable.commit(List.of());
+        }
+    }
+
+    private void release() throws IOException {
+        entries.close();
+        StateMachine old = machine;
+        machine = null;
+        if (old instanceof AutoCloseable resource) {
+            try {
+                resource.close();
+            } catch (Exception e) {
+                throw new IOException("the state machine could not be closed: " + e, e);
+            }
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (!closed) {
+            closed = true;
+            usable = false;
+            try (source) {
+                release();
+            }
+        }
+    }
+
+    @Override
+    public String toString() {
+        return name;
+    }
+}
