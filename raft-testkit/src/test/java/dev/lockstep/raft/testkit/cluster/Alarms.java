@@ -28,7 +28,7 @@ class Alarms implements StateMachine {
 
     @Override
     public Payload apply(Command command) {
-        String[] words = command.payload().asString().split(" ");
+        String[] words = command.payload().asString().split(" ", -1);
         long now = command.timestampMillis();
         if (words[0].equals("set")) {
             long due = now + Long.parseLong(words[1]);
