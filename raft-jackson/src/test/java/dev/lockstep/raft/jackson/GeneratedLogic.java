@@ -202,7 +202,7 @@ final class GeneratedLogic {
                             .map(values::get)
                             .toArray());
         } catch (ReflectiveOperationException e) {
-            throw new AssertionError(e);
+            throw new LinkageError(e.getMessage(), e);
         }
     }
 
