@@ -41,6 +41,7 @@ class StoppedReplicaReadTest {
                     }
                 };
         RaftGroup group = cluster.startAlone("n1").open("sum", hanging);
+        get(group.awaitReady()); // else a short timeout can end the proposal during bootstrap
         CompletableFuture<Payload> unusedSum = group.propose(Payload.of(1));
         hang.awaitBegun();
         return group;
