@@ -215,6 +215,7 @@ final class LatestClient extends CoordinationClient {
     }
 
     /** The layouts are those of docs/internals/coordination-format.md and its data format page. */
+    @SuppressWarnings("AnnotateFormatMethod") // the annotation is not on the class path
     private static Payload bytes(String hexFormat, Object... fields) {
         return Payload.wrap(HexFormat.of().parseHex(String.format(hexFormat, fields)));
     }

@@ -9,6 +9,7 @@ import dev.lockstep.raft.coordination.map.Compare;
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
 import java.io.BufferedReader;
@@ -35,12 +36,24 @@ final class NewFeatureClient {
             for (String line = requests.readLine(); line != null; line = requests.readLine()) {
                 String reply = "done";
                 try {
-                    use(coordination, line);
+                    useWithRetry(coordination, line);
                 } catch (NotDone | CompletionException e) {
                     reply = CoordinationHost.describe(RaftException.in(e));
                 }
                 System.out.println(Program.REPLY + reply);
             }
+        }
+    }
+
+    /** An attempt can be interrupted by a change of leader, and each use is safe to repeat. */
+    private static void useWithRetry(Coordination coordination, String feature) {
+        try {
+            use(coordination, feature);
+        } catch (OutcomeUnknown | CompletionException e) {
+            if (!(RaftException.in(e) instanceof OutcomeUnknown)) {
+                throw e;
+            }
+            use(coordination, feature);
         }
     }
 
