@@ -57,7 +57,7 @@ class SuccessorTest {
                     .electionPriority(50)
                     .build();
 
-    private final RaftCluster cluster = RaftCluster.simulated(3, 1).options(OPTIONS);
+    private final RaftCluster cluster = RaftCluster.simulated(3, 2).options(OPTIONS);
     private final Consumer<Duration> sleep = cluster.sleeper();
     private final List<Machine> machines = new ArrayList<>();
     private final ReplicatedGroup<Machine> group = cluster.open("sum", Machine::new);
