@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.jspecify.annotations.Nullable;
 
 /** Writes and reads whole JSON documents of one type. This class is thread-safe. */
 final class JsonFormat<T> implements Codec<T>, DescribedFormat {
