@@ -76,15 +76,22 @@ final class ReplayComparison<C, R> {
             Entry one = first.read();
             Entry other = second.read();
             if (!one.equals(other)) {
-                first.reloadAt(index - 1);
-                second.reloadAt(index - 1);
-                String state = StateDifference.between(first, second);
-                return state != null
-                        ? new ReplayDifference<>(Kind.STATE, equalAt + 1, index - 1, null, state)
-                        : differentEntries(one, other);
+                ReplayDifference<C, R> earlier = stateBefore(index, equalAt);
+                return earlier != null ? earlier : differentEntries(one, other);
             }
-            ReplayStep<C, R> step = first.apply(one);
-            ReplayStep<?, ?> otherStep = second.apply(other);
+            ReplayStep<C, R> step;
+            ReplayStep<?, ?> otherStep;
+            try {
+                step = first.apply(one);
+                otherStep = second.apply(other);
+            } catch (ReplayException e) {
+                ReplayDifference<C, R> earlier =
+                        equalAt + 1 == index ? null : stateBefore(index, equalAt);
+                if (earlier == null) {
+                    throw e;
+                }
+                return earlier;
+            }
             ReplayStep<C, R> cause = equalAt + 1 == index ? step : null;
             if (!sameOutcome(step, otherStep)) {
                 String both = both(outcome(step), outcome(otherStep));
@@ -104,6 +111,15 @@ final class ReplayComparison<C, R> {
             }
         }
         return null;
+    }
+
+    /** Compares the states between the last sample and the entry that has ended a scan. */
+    private @Nullable ReplayDifference<C, R> stateBefore(long index, long equalAt)
+            throws IOException {
+        String state = reloadAt(equalAt);
+        return state == null
+                ? scan(index - 1)
+                : new ReplayDifference<>(Kind.STATE, Math.min(1, equalAt), equalAt, null, state);
     }
 
     private ReplayDifference<C, R> differentEntries(Entry one, Entry other) {

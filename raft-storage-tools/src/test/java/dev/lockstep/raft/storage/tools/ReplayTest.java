@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongUnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -228,6 +229,33 @@ class ReplayTest {
     }
 
     @Test
+    void readsAReadOnlyCopyWhileTheOriginalRuns() throws Exception {
+        Path volume = Files.createDirectory(root.resolve("volume"));
+        FileStorage storage = storage("n1").withSnapshotDirectory(volume);
+        try (RaftHost host = start("n1", storage, 0, "n1=h:1")) {
+            RaftGroup group = host.open("g", new Sum());
+            add(group, 5);
+            group.snapshot().get();
+            add(group, 2);
+        }
+        List<Path> copies = copy("n1", "copy");
+        copies.addAll(copy("volume", "volume-copy"));
+        copies.forEach(file -> file.toFile().setWritable(false, false));
+        Map<String, Integer> files = Tool.files(root.resolve("copy"));
+        Replay.Builder data =
+                Replay.of(root.resolve("copy"), "g").snapshotDirectory(root.resolve("volume-copy"));
+        try (RaftHost host = start("n1", storage, 0, "n1=h:1");
+                var replay = data.open(Sum::new, CODECS)) {
+            add(host.open("g", new Sum()), 100);
+            replay.runTo(replay.lastIndex());
+            assertThat(replay.query(0L)).isEqualTo(7);
+        } finally {
+            copies.forEach(file -> file.toFile().setWritable(true));
+        }
+        assertThat(Tool.files(root.resolve("copy"))).isEqualTo(files);
+    }
+
+    @Test
     void refusesARunningHostAWitnessAndAWrongName() throws Exception {
         List<NodeId> voters = List.of(NodeId.of("n1"), NodeId.of("n2"), NodeId.of("n3"));
         try (RaftHost n1 = member("n1", 0);
@@ -238,6 +266,7 @@ class ReplayTest {
             n3.openWitness("g", voters);
             add(group, 1);
             assertThatThrownBy(() -> replay("n1")).hasMessageContaining("Stop the host first");
+            add(group, 2);
         }
         assertThatThrownBy(() -> replay("n3")).hasMessageContaining("holds a witness");
         assertThatThrownBy(() -> replay("n4")).hasMessageContaining("does not exist");
@@ -295,6 +324,19 @@ class ReplayTest {
             assertThat(found.step().command()).isEqualTo(1234);
             assertThat(found.description()).contains("sum=761995", "sum=762995");
         }
+        // One of two neighbouring commands is not sampled.
+        for (long poison : new long[] {1235, 1236}) {
+            LongUnaryOperator bug = number -> number + 0 / (number - poison);
+            try (var old = data.open(() -> new Sum(bug), CODECS);
+                    var badFix = data.open(() -> wrongAt(poison - 1), CODECS);
+                    var fix = data.open(Sum::new, CODECS)) {
+                assertThat(old.firstDifference(badFix).orElseThrow().step().command())
+                        .isEqualTo(poison - 1);
+                assertThatThrownBy(() -> old.firstDifference(fix))
+                        .isInstanceOf(ReplayException.class)
+                        .hasMessageContaining("command " + poison);
+            }
+        }
     }
 
     @Test
@@ -351,6 +393,17 @@ class ReplayTest {
 
     private Replay<Long, Long, Long> replay(String path) throws IOException {
         return Replay.of(root.resolve(path), "g").open(Sum::new, CODECS);
+    }
+
+    private List<Path> copy(String from, String to) throws IOException {
+        List<Path> copies = new ArrayList<>();
+        try (Stream<Path> files = Files.walk(root.resolve(from))) {
+            for (Path file : files.toList()) {
+                Path name = root.resolve(from).relativize(file);
+                copies.add(Files.copy(file, root.resolve(to).resolve(name)));
+            }
+        }
+        return copies;
     }
 
     private static List<Long> commands(Replay<Long, Long, Long> replay) throws IOException {
