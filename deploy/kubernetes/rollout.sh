@@ -5,6 +5,10 @@
 # readiness is seconds old and says nothing about its vote. The eviction then takes the disruption
 # budget atomically, which excludes a concurrent node drain or a second run of this script.
 #
+# A command that fails in the state machine halts it on every pod. No pod is then ready until a
+# majority runs the fix, and the budget permits no eviction. While several pods are unready, the
+# script therefore deletes those that lockstep reports as halted and safe to stop, one at a time.
+#
 # The script keeps no state: interrupt it and run it again at any time.
 set -eu
 
@@ -28,7 +32,9 @@ pod_fields='{range .items[*]}{.metadata.name},{.metadata.uid},{.metadata.labels.
 '{.metadata.deletionTimestamp}{"\n"}{end}'
 
 # Sets target to the next pod, or to nothing if the rollout is complete. Fails with a reason if it must wait.
+# Sets suspects to the outdated pods that may have halted, as NAME,UID, if several pods are unready.
 choose() {
+    suspects=''
     reason="kubectl cannot read the StatefulSet, its disruption budget or its pods"
     state=$(kubectl get statefulset "$name" -o "jsonpath=$set_fields") || return 1
     IFS=, read -r namespace strategy generation observed wanted replicas available <<END
@@ -45,13 +51,18 @@ END
     reason="the controller has not seen the latest change"
     [ "$generation" = "$observed" ] || return 1
 
-    target='' target_unready=0 count=0 unready=''
+    target='' target_unready=0 count=0 unready='' outdated='' starting=''
     while IFS=, read -r pod uid revision started ready deleted; do
         [ -n "$pod" ] || continue
         count=$((count + 1))
         reason="$pod is terminating"
         [ -z "$deleted" ] || return 1
         [ "$ready" = True ] || unready="$unready $pod"
+        if [ "$revision" = "$wanted" ]; then
+            [ "$started" = true ] || starting=$pod
+        elif [ "$ready" != True ] && [ "$started" = true ]; then
+            outdated="$outdated $pod,$uid"
+        fi
         # An unready pod goes first: no other can stop before it, and the new template may repair it.
         if [ "$revision" != "$wanted" ] && [ "$target_unready" = 0 ]; then
             target=$pod target_uid=$uid target_started=$started
@@ -63,22 +74,44 @@ END
     reason="$count pods exist, not $replicas"
     [ "$count" = "$replicas" ] || return 1
     reason="not ready:$unready"
-    [ -z "$unready" ] || [ "$unready" = " $target" ] || return 1
+    if [ -n "$unready" ] && [ "$unready" != " $target" ]; then
+        [ -n "$starting" ] || suspects=$outdated # a template that cannot start stops only one pod
+        return 1
+    fi
     reason="a pod has not been ready for minReadySeconds"
     [ $((${available:-0} + target_unready)) -ge "$replicas" ]
+}
+
+# Runs lockstep in the target.
+lockstep() {
+    if [ "$target_uid" != "$has_jar" ]; then
+        reason="cannot copy $jar to $target"
+        kubectl exec -i "$target" -c "$name" -- sh -c 'cat > /tmp/lockstep.jar' <"$jar" || return 1
+        has_jar=$target_uid
+    fi
+    reason="lockstep does not report $target as safe to stop"
+    kubectl exec "$target" -c "$name" -- java -Xmx128m -jar /tmp/lockstep.jar "$@" >/dev/null
+}
+
+delete_halted() {
+    waiting=$reason
+    for suspect in $suspects; do
+        target=${suspect%,*} target_uid=${suspect#*,}
+        lockstep "$@" status --halted --safe-to-stop "$target" || continue
+        reason="the deletion of $target failed"
+        kubectl delete --raw "/api/v1/namespaces/$namespace/pods/$target" -f - >/dev/null <<END || return 1
+{"apiVersion": "v1", "kind": "DeleteOptions", "preconditions": {"uid": "$target_uid"}}
+END
+        return 0
+    done
+    reason=$waiting
+    return 1
 }
 
 evict() {
     # A container that has not started has no endpoint to ask, and the quorum does not rest on it.
     if [ "$target_started" = true ]; then
-        if [ "$target_uid" != "$has_jar" ]; then
-            reason="cannot copy $jar to $target"
-            kubectl exec -i "$target" -c "$name" -- sh -c 'cat > /tmp/lockstep.jar' <"$jar" || return 1
-            has_jar=$target_uid
-        fi
-        reason="lockstep does not report $target as safe to stop"
-        kubectl exec "$target" -c "$name" -- java -Xmx128m -jar /tmp/lockstep.jar \
-            "$@" status --safe-to-stop "$target" >/dev/null || return 1
+        lockstep "$@" status --safe-to-stop "$target" || return 1
     fi
     reason="the eviction of $target was refused"
     kubectl create --raw "/api/v1/namespaces/$namespace/pods/$target/eviction" -f - >/dev/null <<END
@@ -98,6 +131,10 @@ while [ "$left" -gt 0 ]; do
             left=$attempts
             continue
         fi
+    elif delete_halted "$@"; then
+        echo "Deleted $target, which had halted."
+        left=$attempts
+        continue
     fi
     [ "$reason" = "$shown" ] || echo "Waiting: $reason." >&2
     shown=$reason

@@ -4,6 +4,7 @@
 #   pods/NAME     a pod's fields
 #   replacement   the fields, after the name and UID, of a pod that replaces an evicted one
 #   unsafe, refuse, no-budget   if present, fail the safety check, the eviction or the budget's lookup
+#   halted-NAME   if present, the pod has halted. Replacements of such pods are ready once two have started
 #   log           receives the checks and evictions
 case "$*" in
 "get statefulset kv "*) cat set ;;
@@ -13,6 +14,19 @@ case "$*" in
 "exec $2 "*" status --safe-to-stop $2")
     echo "check $2" >>log
     [ -s "$2.jar" ] && [ ! -e unsafe ]
+    ;;
+"exec $2 "*" status --halted --safe-to-stop $2") [ -s "$2.jar" ] && [ -e "halted-$2" ] && [ ! -e unsafe ] ;;
+"delete --raw /api/v1/namespaces/prod/pods/"*" -f -")
+    pod=$(basename "$3")
+    grep -q "\"uid\": \"uid-$pod\"" || exit 1
+    echo "delete $pod" >>log
+    rm "halted-$pod"
+    echo "$pod,new-uid-$pod,$(sed s/True/False/ replacement)" >"pods/$pod"
+    if [ "$(cat pods/* | grep -c ',new,true,')" -ge 2 ]; then
+        for file in $(grep -l ',new,true,' pods/*); do
+            fields=$(sed s/False/True/ "$file") && echo "$fields" >"$file"
+        done
+    fi
     ;;
 "create --raw /api/v1/namespaces/prod/pods/"*"/eviction -f -")
     pod=$(basename "$(dirname "$3")")

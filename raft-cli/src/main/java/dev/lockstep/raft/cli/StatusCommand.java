@@ -7,6 +7,7 @@ import dev.lockstep.raft.admin.api.GroupInfo;
 import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.MemoryInfo;
 import dev.lockstep.raft.admin.api.NodeInfo;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +35,12 @@ final class StatusCommand implements Callable<Integer> {
             description = "Check instead that every group keeps its quorum without this node.")
     @Nullable NodeId stopping;
 
+    @Option(
+            names = "--halted",
+            description =
+                    "With --safe-to-stop, also require that a state machine has failed on it.")
+    boolean halted;
+
     @Option(names = "--wait", description = "Wait until the check passes, up to --timeout.")
     boolean await;
 
@@ -47,6 +54,9 @@ final class StatusCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        if (halted && stopping == null) {
+            throw new CommandException(Exit.USAGE, "--halted needs --safe-to-stop NODE");
+        }
         Cluster cluster = connection.open();
         ClusterInfo status = poll(cluster);
         List<String> problems = problems(status);
@@ -105,7 +115,21 @@ final class StatusCommand implements Callable<Integer> {
             return healthProblems(status);
         }
         ClusterNode node = Cluster.node(status, stopping.value());
-        return node.safeToStop() ? List.of() : List.of(node.reason());
+        if (!node.safeToStop()) {
+            return List.of(node.reason());
+        }
+        return halted && !hasHalted(node)
+                ? List.of("no state machine has failed on it, which --halted requires")
+                : List.of();
+    }
+
+    private static boolean hasHalted(ClusterNode node) {
+        NodeInfo info = node.info();
+        return info != null
+                && info.faults().stream()
+                        .filter(FaultInfo::active)
+                        .anyMatch(
+                                each -> each.code().equals(Fault.Code.STATE_MACHINE_FAILED.name()));
     }
 
     private static List<String> healthProblems(ClusterInfo status) {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.lockstep.raft.admin.AdminServer;
 import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
@@ -16,6 +17,7 @@ import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.storage.tools.Replay;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -29,12 +31,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the command against real hosts. */
 @Tag("slow")
@@ -99,6 +104,84 @@ class ClusterCommandsTest {
         // With four voters, one of them dead, the group would not survive the loss of n5.
         assertThat(voterCounts).containsOnly(3);
         run("status --wait --safe-to-stop n2").prints("n2 is safe to stop");
+    }
+
+    /** Runs the procedure in docs/guides/replay.md. A node that was down has not halted. */
+    @ParameterizedTest
+    @ValueSource(ints = {3, 2})
+    void fixIsRolledOutAfterACommandHasHaltedTheGroup(int halted) throws IOException {
+        List<String> nodes = List.of("n1", "n2", "n3");
+        CountDownLatch bug = new CountDownLatch(halted);
+        for (String node : nodes) {
+            reserve(node);
+        }
+        for (String node : nodes) {
+            deploy(node, new Sum(bug));
+        }
+        run("status --wait").prints("healthy");
+        run("status --halted").fails(2, "--safe-to-stop");
+        run("status --wait --safe-to-stop n1").prints("n1 is safe to stop");
+        run("status --halted --safe-to-stop n1").fails(1, "no state machine has failed");
+        if (halted == 2) {
+            stop("n3");
+        }
+        for (long amount = 1; amount <= 10; amount++) {
+            hosts.get("n1").group("g").propose(Payload.of(amount)).join();
+        }
+        var unused = hosts.get("n1").group("g").propose(Payload.of(Sum.POISON));
+        SOON.until(() -> hosts.keySet().stream().allMatch(this::hasHalted));
+        if (halted == 2) {
+            deploy("n3", new Sum(bug));
+            run("status --safe-to-stop n3").fails(1, "n3 is not safe to stop");
+        }
+        assertThat(hosts.values()).noneMatch(host -> host.health().isReady());
+        run("status --wait --halted --safe-to-stop n1").prints("n1 is safe to stop");
+
+        for (String node : nodes) {
+            run("status --wait --safe-to-stop " + node).prints("is safe to stop");
+            stop(node);
+            askRunningNodes();
+            String next = node.equals("n3") ? "n1" : "n3";
+            run("status --safe-to-stop " + next).fails(1, "not safe to stop"); // "other" needs it
+            hosts.get(next).group("other").propose(Payload.of(1)).join();
+            deploy(node, new Sum(null));
+            if (!node.equals("n1")) {
+                SOON.until(() -> hosts.get(node).health().isReady());
+            } else if (halted == 3) {
+                assertThat(hosts.get(node).health().isReady()).as("without a quorum").isFalse();
+            }
+        }
+        run("status --wait").prints("healthy");
+        for (RaftHost host : hosts.values()) {
+            assertThat(host.group("g").read(Payload.EMPTY).join().asLong())
+                    .isEqualTo(55 + Sum.POISON);
+            assertThat(host.group("other").read(Payload.EMPTY).join().asLong()).isEqualTo(3);
+        }
+
+        Path set = directory.resolve("set");
+        run("backup --all-groups --compress", set).prints("g: saved", "other: saved");
+        try (var replay = Replay.of(set, "g").open(() -> new Sum(null))) {
+            replay.runTo(replay.lastIndex());
+            assertThat(replay.query(Payload.EMPTY).asLong()).isEqualTo(55 + Sum.POISON);
+        }
+    }
+
+    private boolean hasHalted(String node) {
+        Fault fault = hosts.get(node).group("g").status().fault();
+        return fault != null && fault.code() == Fault.Code.STATE_MACHINE_FAILED;
+    }
+
+    private void deploy(String node, Sum release) throws IOException {
+        start(node, directory.resolve(node));
+        hosts.get(node).open("g", release);
+        hosts.get(node).open("other", new Sum(null));
+        askRunningNodes();
+    }
+
+    private void askRunningNodes() {
+        environment.put(
+                "LOCKSTEPCTL_ENDPOINTS",
+                String.join(",", servers.values().stream().map(AdminServer::url).toList()));
     }
 
     @Test
@@ -212,6 +295,10 @@ class ClusterCommandsTest {
     }
 
     private void start(String node, String... groups) throws IOException {
+        start(node, Files.createTempDirectory(directory, node), groups);
+    }
+
+    private void start(String node, Path data, String... groups) throws IOException {
         reserve(node);
         RaftHost host =
                 RaftHost.builder()
@@ -223,9 +310,7 @@ class ClusterCommandsTest {
                                         .with()
                                         .electionTimeout(ELECTION_TIMEOUT)
                                         .build())
-                        .storage(
-                                FileStorage.in(Files.createTempDirectory(directory, node))
-                                        .withSegmentBytes(1 << 20))
+                        .storage(FileStorage.in(data).withSegmentBytes(1 << 20))
                         .transport(NettyTransport.plaintext())
                         .extension(AdminServer.builder().token(TOKEN).build())
                         .start();
@@ -239,6 +324,47 @@ class ClusterCommandsTest {
     private void stop(String node) throws IOException {
         servers.remove(node);
         hosts.remove(node).close(Duration.ofSeconds(5));
+    }
+
+    private static final class Sum implements StateMachine {
+        static final long POISON = 1000;
+
+        private final CountDownLatch bug;
+        private long sum;
+
+        /** The fixed release has no latch. */
+        Sum(CountDownLatch bug) {
+            this.bug = bug;
+        }
+
+        @Override
+        public Payload apply(Command command) {
+            long amount = command.payload().asLong();
+            if (amount == POISON && bug != null) {
+                // A leader that halted at once might not tell every follower of the commit.
+                bug.countDown();
+                SOON.until(() -> bug.getCount() == 0);
+                throw new IllegalStateException("a bug");
+            }
+            sum += amount;
+            return Payload.EMPTY;
+        }
+
+        @Override
+        public Payload query(Payload query) {
+            return Payload.of(sum);
+        }
+
+        @Override
+        public SnapshotSource snapshot() {
+            long frozen = sum;
+            return out -> out.writeLong(frozen);
+        }
+
+        @Override
+        public void restore(DataInputStream in) throws IOException {
+            sum = in.readLong();
+        }
     }
 
     static final class Stateless implements StateMachine {

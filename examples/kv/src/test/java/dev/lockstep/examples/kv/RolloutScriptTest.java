@@ -88,6 +88,43 @@ class RolloutScriptTest {
     }
 
     @Test
+    void replacesHaltedPodsUntilTheyHaveAQuorum() throws Exception {
+        halt("kv-0", "kv-1", "kv-2");
+        run(0, "All 3 pods are ready at revision new");
+        assertThat(log()).isEqualTo("delete kv-0,delete kv-1,check kv-2,evict kv-2");
+    }
+
+    @Test
+    void keepsAnUnreadyPodThatHasNotHaltedUntilTheOthersAreReady() throws Exception {
+        pod("kv-0", "old," + UNREADY);
+        halt("kv-1", "kv-2");
+        run(0, "All 3 pods are ready at revision new");
+        assertThat(log()).isEqualTo("delete kv-1,delete kv-2,check kv-0,evict kv-0");
+    }
+
+    @Test
+    void keepsAHaltedPodThatAnotherGroupNeeds() throws Exception {
+        halt("kv-0", "kv-1", "kv-2");
+        write("unsafe", "");
+        refuses("not ready: kv-0 kv-1 kv-2");
+    }
+
+    @Test
+    void fixThatCannotStartStopsOneHaltedPod() throws Exception {
+        halt("kv-0", "kv-1", "kv-2");
+        write("replacement", "new," + CRASHED);
+        run(1, "not ready: kv-0 kv-1 kv-2");
+        assertThat(log()).isEqualTo("delete kv-0");
+    }
+
+    private void halt(String... pods) throws IOException {
+        for (String pod : pods) {
+            pod(pod, "old," + UNREADY);
+            write("halted-" + pod, "");
+        }
+    }
+
+    @Test
     void needsTheDisruptionBudget() throws Exception {
         write("refuse", "");
         refuses("the eviction of kv-2 was refused");
@@ -111,7 +148,7 @@ class RolloutScriptTest {
 
     private void refuses(String reason) throws Exception {
         run(1, reason);
-        assertThat(log()).doesNotContain("evict", "unexpected");
+        assertThat(log()).doesNotContain("evict", "delete", "unexpected");
     }
 
     private void run(int exitCode, String message) throws Exception {

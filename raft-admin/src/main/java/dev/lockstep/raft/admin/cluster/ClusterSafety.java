@@ -152,7 +152,10 @@ final class ClusterSafety {
                             ? "no known group needs it, but it cannot be asked and may have other groups"
                             : voterIn == 0
                                     ? "it votes in no group"
-                                    : "each of its groups keeps a healthy quorum without it";
+                                    : report.replicas().stream()
+                                                    .anyMatch(each -> each.state().halted())
+                                            ? "each of its groups has halted on it or keeps a healthy quorum without it"
+                                            : "each of its groups keeps a healthy quorum without it";
         }
         String endpoint = endpoints.apply(node);
         return new ClusterNode(

@@ -39,6 +39,22 @@ record GroupSafety(
             Map<String, ReplicaState> replicas,
             Map<String, List<String>> links,
             Predicate<String> withoutEndpoint) {
+        GroupSafety all = assess(replicas, links, withoutEndpoint);
+        // The group has already lost a halted replica, and only a restart brings it back.
+        Set<String> needed = new TreeSet<>(all.needed);
+        needed.removeIf(node -> isHalted(replicas.get(node)));
+        return new GroupSafety(
+                all.tolerated, needed, all.reason, all.voters, all.learners, all.counted);
+    }
+
+    private static boolean isHalted(@Nullable ReplicaState replica) {
+        return replica != null && replica.halted();
+    }
+
+    private static GroupSafety assess(
+            Map<String, ReplicaState> replicas,
+            Map<String, List<String>> links,
+            Predicate<String> withoutEndpoint) {
         String leader = currentLeader(replicas);
         ReplicaState led = leader == null ? null : replicas.get(leader);
         Members members = led == null ? null : led.members();

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param members the latest configuration, with index 0
  * @param caughtUp on a leader, the other members that keep up with it
  * @param responsive those of {@code caughtUp} that have just responded and report no stall
+ * @param halted whether its state machine has failed, so that it neither votes nor stores entries
  */
 public record ReplicaState(
         long term,
@@ -23,7 +24,8 @@ public record ReplicaState(
         @Nullable Members members,
         boolean runsOnWitness,
         Set<String> caughtUp,
-        Set<String> responsive) {
+        Set<String> responsive,
+        boolean halted) {
     public ReplicaState {
         Objects.requireNonNull(caughtUp, "caughtUp");
         Objects.requireNonNull(responsive, "responsive");

@@ -151,6 +151,7 @@ public final class NodeReporter {
     static ReplicaState state(GroupReport report, boolean healthy) {
         GroupStatus status = report.status();
         Configuration configuration = status.configuration();
+        Fault fault = status.fault();
         return new ReplicaState(
                 status.term(),
                 Descriptions.leader(status),
@@ -162,7 +163,8 @@ public final class NodeReporter {
                                         0, configuration.membership(), configuration.committed())),
                 status.runsOnWitness(),
                 members(report, Descriptions::isCaughtUp),
-                members(report, NodeReporter::isResponsive));
+                members(report, NodeReporter::isResponsive),
+                fault != null && fault.code() == Fault.Code.STATE_MACHINE_FAILED);
     }
 
     private static boolean isResponsive(PeerProgress peer) {

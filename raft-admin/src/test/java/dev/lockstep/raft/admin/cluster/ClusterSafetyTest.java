@@ -26,6 +26,19 @@ class ClusterSafetyTest {
     private Map<String, GroupSafety> earlier = Map.of();
 
     @Test
+    void haltedReplicaIsSafeToStopUnlessAnotherGroupNeedsItsNode() {
+        ReplicaState halted =
+                new ReplicaState(2, null, false, voters("abc"), false, Set.of(), Set.of(), true);
+        put("a", "g", halted);
+        put("b", "g", halted);
+        put("c", "g", state(2, null, false, voters("abc"), ""));
+        expect(0, "ab");
+
+        group("other", voters("a"), "a");
+        expect(0, "b");
+    }
+
+    @Test
     void verdictsMatchEveryFailureOfEveryJointConfiguration() {
         int voters = 0b00111;
         for (int outgoing : new int[] {0, 0b00011, 0b01011, 0b11001, 0b11000, 0b11111}) {
@@ -125,7 +138,10 @@ class ClusterSafetyTest {
         Members members = members("abc", "", "", "c");
         group("g", members, "abc");
         expect(1, "abc");
-        put("a", "g", new ReplicaState(2, "a", true, members, true, Set.of("b", "c"), Set.of()));
+        put(
+                "a",
+                "g",
+                new ReplicaState(2, "a", true, members, true, Set.of("b", "c"), Set.of(), false));
         assertThat(expect(0, "").reason()).contains("witness");
     }
 
@@ -202,7 +218,8 @@ class ClusterSafetyTest {
         put(
                 "a",
                 "g",
-                new ReplicaState(2, "a", true, voters("abc"), false, Set.of("b", "c"), Set.of()));
+                new ReplicaState(
+                        2, "a", true, voters("abc"), false, Set.of("b", "c"), Set.of(), false));
         expect(0, "");
     }
 
@@ -330,7 +347,7 @@ class ClusterSafetyTest {
     private static ReplicaState state(
             long term, String leader, boolean healthy, Members members, String caughtUp) {
         Set<String> peers = Set.copyOf(names(caughtUp));
-        return new ReplicaState(term, leader, healthy, members, false, peers, peers);
+        return new ReplicaState(term, leader, healthy, members, false, peers, peers, false);
     }
 
     private static Members voters(String voters) {
