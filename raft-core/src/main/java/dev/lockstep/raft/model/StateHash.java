@@ -26,7 +26,11 @@ public record StateHash(
     public enum Part {
         /** The hash of the applied entries. */
         LOG,
-        /** The hash of the session table. */
+        /**
+         * The hash of the session table, which counts as 0 beside that of a {@code StateHasher}.
+         * Those comparisons follow every restart, and must not halt a replica whose state is right
+         * because its release words a retained result differently.
+         */
         SESSIONS,
         /** The state machine's own hash. */
         MACHINE;
@@ -40,7 +44,7 @@ public record StateHash(
         public long of(StateHash hash) {
             return switch (this) {
                 case LOG -> hash.log();
-                case SESSIONS -> hash.sessions();
+                case SESSIONS -> hash.scheme() != 0 ? 0 : hash.sessions();
                 case MACHINE -> hash.scheme() != 0 ? hash.schemeHash() : hash.machine();
             };
         }
