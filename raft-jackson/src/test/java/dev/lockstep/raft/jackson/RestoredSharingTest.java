@@ -7,6 +7,7 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -14,6 +15,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -47,6 +50,8 @@ class RestoredSharingTest {
     }
 
     record Text(String text) implements Item {}
+
+    record Amounts(Set<BigDecimal> set) implements Item {}
 
     record Items(List<Item> items) {}
 
@@ -97,6 +102,44 @@ class RestoredSharingTest {
         List<Item> images = restored(Collections.nCopies(3, new Image(new byte[1])));
         assertThat(instances(images.stream().map(image -> ((Image) image).bytes()).toList()))
                 .isEqualTo(3);
+    }
+
+    /** They hold the same elements in the same order until one is added. */
+    private static List<Tagged> linkedAndSorted() {
+        List<Tagged> items = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            items.add(new Tagged(List.of(), new LinkedHashSet<>(), new LinkedHashMap<>()));
+            items.add(new Tagged(List.of(), new TreeSet<>(), new TreeMap<>()));
+        }
+        addToEach(items, "m");
+        return items;
+    }
+
+    private static void addToEach(List<? extends Item> items, String tag) {
+        for (Item item : items) {
+            ((Tagged) item).set().add(tag);
+            ((Tagged) item).map().put(tag, tag);
+        }
+    }
+
+    @Test
+    void sharedSetsAndMapsKeepTheirKindOfOrderWhenTheyGrow() {
+        List<Tagged> running = linkedAndSorted();
+        List<Item> restored = restored(linkedAndSorted());
+        addToEach(running, "a");
+        addToEach(restored, "a");
+        assertThat(restored).hasToString(running.toString());
+    }
+
+    /** Both are restored as trees, but only the sorted one takes 1.0 and 1.00 for one element. */
+    @Test
+    void hashSetSharesNothingWithASortedSet() {
+        Set<BigDecimal> one = Set.of(new BigDecimal("1.0"));
+        Amounts hashed = new Amounts(new HashSet<>(one));
+        Amounts sorted = new Amounts(new TreeSet<>(one));
+        assertThat(restored(List.of(hashed, sorted, hashed, sorted)))
+                .map(item -> ((Amounts) item).set().add(new BigDecimal("1.00")))
+                .containsExactly(true, false, true, false);
     }
 
     private static Tagged tagged() {
