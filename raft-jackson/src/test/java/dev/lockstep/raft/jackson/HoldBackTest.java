@@ -15,6 +15,7 @@ import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import java.time.Duration;
@@ -176,6 +177,53 @@ class HoldBackTest {
             on(node).propose(MOVE).join();
         }
         assertThat(checks).as("checks among equal members").hasValue(0);
+    }
+
+    /** Returns a new release whose timer follows the first command with a {@link Move}. */
+    private StateMachine releaseWithTimer(long dueMillis) {
+        return new Counter<>(Change.class) {
+            @Override
+            protected ScheduledCommand<Change> nextScheduledCommand() {
+                return state().commands() == 1 ? ScheduledCommand.at(dueMillis, new Move()) : null;
+            }
+        };
+    }
+
+    private String count(String node) {
+        return on(node).read(Payload.of("\"\"")).join().asString();
+    }
+
+    @Test
+    void scheduledCommandRunsOnceAtItsDeadline() {
+        open(oldRelease(), oldRelease(), oldRelease());
+        on("n1").propose(ADD).join();
+        long dueMillis = on("n1").logTimeMillis() + 60_000;
+        cluster.nodes().forEach(node -> deploy(node, releaseWithTimer(dueMillis)));
+        cluster.pass(Duration.ofMillis(dueMillis - on("n1").logTimeMillis() - 500));
+        assertThat(count("n1")).isEqualTo("1");
+        cluster.pass(Duration.ofSeconds(1));
+        assertThat(count("n1")).isEqualTo("2");
+        settle();
+        assertThat(count("n1")).isEqualTo("2");
+    }
+
+    @Test
+    void scheduledCommandOfANewTypeWaitsForTheLastMember() {
+        open(oldRelease(), oldRelease(), oldRelease());
+        on("n1").propose(ADD).join();
+        deploy("n1", releaseWithTimer(0));
+        deploy("n2", releaseWithTimer(0));
+        for (String leader : List.of("n1", "n3", "n2")) {
+            lead(leader);
+            assertThat(count("n3")).as("under " + leader).isEqualTo("1");
+        }
+        restart("n3");
+        settle();
+        assertThat(count("n1")).as("while n3 is away").isEqualTo("1");
+
+        cluster.host("n3").open("g", VOTERS, releaseWithTimer(0));
+        settle();
+        cluster.nodes().forEach(node -> assertThat(count(node)).isEqualTo("2"));
     }
 
     @Test

@@ -17,6 +17,9 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.testkit.disk.SimulatedDisk;
+import dev.lockstep.raft.testkit.host.SimulatedStore;
+import dev.lockstep.raft.testkit.host.StoredMachine;
+import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -142,6 +145,52 @@ class ScheduledCommandTest {
         cluster.nodes().forEach(cluster::start);
         pass(10_000);
         assertThat(state().rings).isEqualTo(2);
+    }
+
+    @Test
+    void durableStateMachineRunsTheDeadlineThatItStoredBeforeARestart() {
+        VirtualTime time = new VirtualTime(1);
+        Map<String, SimulatedStore> stores = new HashMap<>();
+        List<NodeId> voters = cluster.nodes().stream().map(NodeId::of).toList();
+        Consumer<String> open =
+                node -> {
+                    stores.putIfAbsent(node, new SimulatedStore(time.random(), time.sometimes()));
+                    cluster.host(node)
+                            .open("g", voters, new StoredMachine(Alarms::new, stores.get(node)));
+                };
+        Supplier<RaftGroup> replica = () -> cluster.host("n1").group("g");
+        cluster.nodes().forEach(open);
+        replica.get().propose(Alarms.set(60_000, 1)).join();
+        pass(5_000);
+        for (long rings = 0; rings <= 1; rings++) { // a restart before the deadline, and one after
+            cluster.nodes().forEach(cluster::kill);
+            cluster.nodes().forEach(cluster::start);
+            cluster.nodes().forEach(open);
+            pass(10_000);
+            assertThat(replica.get().read(OTHER).join().asLong()).isEqualTo(rings);
+            pass(60_000);
+            assertThat(replica.get().read(OTHER).join().asLong()).isOne();
+        }
+    }
+
+    @Test
+    void commandThatTimesOutRunsOnceAndLaterOnesFollow() {
+        cluster.options(
+                RaftOptions.defaults().with().proposalTimeout(Duration.ofMillis(300)).build());
+        open(Alarms::new);
+        set(200);
+        long later = set(5_000);
+        long written = lastIndex();
+        String leader = group.leader();
+        RaftGroup replica = group.on(leader);
+        long term = replica.status().term();
+        cluster.isolate(leader);
+        pass(650);
+        assertThat(replica.status().lastIndex()).as("one attempt").isEqualTo(written + 1);
+        cluster.heal();
+        pass(6_000);
+        assertThat(replica.status().term()).isEqualTo(term);
+        assertRang(2, later, 20);
     }
 
     @Test
