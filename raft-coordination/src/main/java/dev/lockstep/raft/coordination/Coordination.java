@@ -4,7 +4,6 @@ import dev.lockstep.raft.coordination.client.Acquisitions;
 import dev.lockstep.raft.coordination.client.Connection;
 import dev.lockstep.raft.coordination.client.ConnectionMonitor;
 import dev.lockstep.raft.coordination.client.CoordinationMetrics;
-import dev.lockstep.raft.coordination.client.KeyReaper;
 import dev.lockstep.raft.coordination.client.LatchWaiters;
 import dev.lockstep.raft.coordination.client.LeaseKeeper;
 import dev.lockstep.raft.coordination.client.LeaseReaper;
@@ -415,7 +414,6 @@ public final class Coordination implements AutoCloseable {
             machine.features().watch(levels);
             connection.loop().execute(levels::run);
             new LeaseReaper(connection, replica, machine.leases()).start();
-            connection.loop().execute(new KeyReaper(connection, replica, machine.maps())::run);
             connection.loop().execute(new QuotaKeeper(connection, replica, machine.quota())::run);
             Connection.always(replica.stopped(), coordination::startClosing);
             return coordination;

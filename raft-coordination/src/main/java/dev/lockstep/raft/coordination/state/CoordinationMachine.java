@@ -7,12 +7,14 @@ import dev.lockstep.raft.runtime.request.KeepAliveMachine;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.PublishingStateMachine;
+import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.SnapshotSource;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state machine of a coordination group. It routes requests to its structures and issues
@@ -58,10 +60,6 @@ public final class CoordinationMachine implements PublishingStateMachine, KeepAl
 
     public LeaseTable leases() {
         return leases;
-    }
-
-    public MapTable maps() {
-        return maps;
     }
 
     public Quota quota() {
@@ -127,6 +125,11 @@ public final class CoordinationMachine implements PublishingStateMachine, KeepAl
             return Wire.overQuota(refusal);
         }
         return Wire.accepted(operation.apply(new CommandContext(command, events)));
+    }
+
+    @Override
+    public @Nullable ScheduledCommand<Payload> nextScheduledPayload() {
+        return maps.nextExpiry();
     }
 
     @Override

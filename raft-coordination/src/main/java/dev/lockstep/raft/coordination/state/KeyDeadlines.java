@@ -7,10 +7,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The log times after which the keys with a TTL expire. Any thread may call {@link #contains} and
- * {@link #isAnyDue}.
- */
+/** The log times after which the keys with a TTL expire. Any thread may call {@link #contains}. */
 final class KeyDeadlines {
     /** A deadline and its entries in both indexes. It shares its strings with the key. */
     static final int DEADLINE_BYTES = 112;
@@ -21,7 +18,7 @@ final class KeyDeadlines {
     private final Map<Deadline, Deadline> byKey = new ConcurrentSkipListMap<>(BY_KEY);
     private final TreeSet<Deadline> byTime =
             new TreeSet<>(Comparator.comparingLong(Deadline::atMillis).thenComparing(BY_KEY));
-    private volatile long firstMillis = Long.MAX_VALUE;
+    private long firstMillis = Long.MAX_VALUE;
 
     record Deadline(String map, String key, long atMillis) {}
 
@@ -47,13 +44,18 @@ final class KeyDeadlines {
         return true;
     }
 
-    /** Timestamps are rounded down, so a key lasts through the millisecond of its deadline. */
-    boolean isAnyDue(long nowMillis) {
-        return firstMillis < nowMillis;
+    int size() {
+        return byTime.size();
     }
 
+    /** Returns the earliest deadline, or {@code Long.MAX_VALUE}. */
+    long firstMillis() {
+        return firstMillis;
+    }
+
+    /** Timestamps are rounded down, so a key lasts through the millisecond of its deadline. */
     @Nullable Deadline firstDue(long nowMillis) {
-        return isAnyDue(nowMillis) ? byTime.first() : null;
+        return firstMillis < nowMillis ? byTime.first() : null;
     }
 
     List<Deadline> copy() {

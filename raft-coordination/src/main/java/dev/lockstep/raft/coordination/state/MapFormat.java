@@ -103,7 +103,7 @@ public final class MapFormat {
     }
 
     /** Encodes a command that responds with 1 if further keys have expired, and otherwise 0. */
-    public static Payload expire() {
+    static Payload expire() {
         return Wire.request(ID, EXPIRE, out -> {});
     }
 

@@ -9,6 +9,7 @@ import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.coordination.state.KeyDeadlines.Deadline;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.SnapshotSource;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -29,11 +30,16 @@ import org.jspecify.annotations.Nullable;
  * Holds the current keys of all maps. A revision is a log index, so neither a deleted key nor an
  * empty map needs any state to keep revisions rising.
  */
-public final class MapTable implements Structure {
+final class MapTable implements Structure {
     private static final int PAGE_BYTES = 256 * 1024;
 
     /** Bounds how long one expiry holds up the group. Changing it needs a new feature level. */
     private static final int MAX_EXPIRIES = 1000;
+
+    /** Expiries run at multiples of this period, so that keys share their log entries. */
+    private static final long EXPIRY_PERIOD_MILLIS = 100;
+
+    private static final Payload EXPIRY = MapFormat.expire();
 
     // The objects of a map, a key and a key's binding to a lease, without their strings and value.
     private static final int MAP_BYTES = 160;
@@ -73,9 +79,15 @@ public final class MapTable implements Structure {
         return heapBytes.get();
     }
 
-    /** Returns whether an expiry at this log time would delete a key. Thread-safe. */
-    public boolean hasExpiredKeys(long nowMillis) {
-        return deadlines.isAnyDue(nowMillis);
+    /** Returns the expiry that deletes the next key, or null if no key has a TTL. */
+    @Nullable ScheduledCommand<Payload> nextExpiry() {
+        if (deadlines.size() == 0) {
+            return null;
+        }
+        // A key lasts through the millisecond of its deadline, so this is strictly after it.
+        long dueMillis =
+                (deadlines.firstMillis() / EXPIRY_PERIOD_MILLIS + 1) * EXPIRY_PERIOD_MILLIS;
+        return ScheduledCommand.at(dueMillis, EXPIRY).withBacklog(deadlines.size());
     }
 
     /** Returns the names after this one, each with the number of its keys. */

@@ -41,7 +41,16 @@ class MapTableTest {
         expireAfter(1);
         assertThat(keys()).containsExactly("b");
         assertThat(deleted).containsExactly("a");
-        assertThat(machine.maps().hasExpiredKeys(nowMillis)).isFalse();
+        assertThat(machine.nextScheduledPayload().dueMillis()).isGreaterThan(nowMillis);
+    }
+
+    @Test
+    void scheduledExpiryDeletesItsKeysAndReportsItsProgress() {
+        fill(1500, i -> Write.put("k" + i, "").withTtl(SECOND));
+        var first = machine.nextScheduledPayload();
+        expireAfter(first.dueMillis() - nowMillis);
+        assertThat(first.backlog()).isEqualTo(1500);
+        assertThat(machine.nextScheduledPayload()).isEqualTo(first.withBacklog(500));
     }
 
     @Test
@@ -121,7 +130,7 @@ class MapTableTest {
         assertThat(delete(Write.deletePrefix(""))).isEqualTo(3);
         assertThat(delete(Write.deletePrefix(""))).isZero();
         assertThat(machine.query(MapFormat.get("ma", "a/1")).size()).isPositive();
-        assertThat(machine.maps().hasExpiredKeys(Long.MAX_VALUE)).isFalse();
+        assertThat(machine.nextScheduledPayload()).isNull();
     }
 
     @Test
@@ -215,8 +224,8 @@ class MapTableTest {
     }
 
     private int level(Transaction transaction) {
-        return Wire.decode(MapFormat.commit("m", transaction).from(1), machine.maps()::decode)
-                .featureLevel();
+        MapTable maps = new MapTable(new PermitTable());
+        return Wire.decode(MapFormat.commit("m", transaction).from(1), maps::decode).featureLevel();
     }
 
     private void fill(int count, IntFunction<Mutation> put) {

@@ -81,7 +81,6 @@ public final class KvServer implements AutoCloseable {
     private final EventLoopGroup loops;
     private final ChannelGroup channels;
     private final Channel listening;
-    private final ExpiryTicker ticker;
 
     private KvServer(
             EventLoopGroup loops,
@@ -123,8 +122,6 @@ public final class KvServer implements AutoCloseable {
         }
         this.listening = bound.channel();
         serverContext.setPort(port());
-        this.ticker = new ExpiryTicker(serverContext.group(), serverContext.store());
-        ticker.runOn(loops.next());
         serverContext.notificationOption().applyOn(loops.next());
         if (serverContext.settings().password() == null
                 && !address.getAddress().isLoopbackAddress()) {
@@ -237,7 +234,6 @@ public final class KvServer implements AutoCloseable {
         if (loops.isShuttingDown()) {
             return;
         }
-        ticker.close();
         listening.close().awaitUninterruptibly();
         // The last accepted connections join the group in tasks that are already queued.
         loops.forEach(loop -> loop.submit(() -> {}).awaitUninterruptibly());

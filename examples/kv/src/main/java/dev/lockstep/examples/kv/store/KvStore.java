@@ -6,10 +6,12 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.PublishingStateMachine;
+import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.SnapshotSource;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The replicated state machine. Its commands and queries are {@link Request}s.
@@ -34,6 +36,11 @@ public final class KvStore implements PublishingStateMachine {
     // The number of expired keys that one log entry frees.
     static final int RECLAIM_KEYS_PER_BATCH = 256;
     static final int RECLAIM_KEYS_PER_TICK = 8192;
+
+    /** Ticks run at multiples of this period, which limits them to ten a second. */
+    private static final long TICK_PERIOD_MILLIS = 100;
+
+    private static final Payload TICK = new Request.Tick().toPayload();
 
     private final int maxQueryBytes;
     private final Keyspace space = new Keyspace();
@@ -113,7 +120,22 @@ public final class KvStore implements PublishingStateMachine {
         return answer;
     }
 
-    /** The server proposes ticks and the members' memory limit without any client. */
+    /**
+     * Schedules a tick, which expires and frees keys when there are no writes. Replicas may differ
+     * in what they have freed, which is harmless, because an extra tick changes no result.
+     */
+    @Override
+    public @Nullable ScheduledCommand<Payload> nextScheduledPayload() {
+        long neededMillis =
+                unreclaimedKeys > 0 ? space.nowMillis() + 1 : counts.earliestDeadlineMillis();
+        if (neededMillis > Long.MAX_VALUE - TICK_PERIOD_MILLIS) {
+            return null;
+        }
+        return ScheduledCommand.at(
+                neededMillis + Math.floorMod(-neededMillis, TICK_PERIOD_MILLIS), TICK);
+    }
+
+    /** Ticks and the members' memory limit are proposed without any client. */
     @Override
     public boolean isUpkeep(Payload command) {
         return !(Request.read(command) instanceof Request.Batch batch)

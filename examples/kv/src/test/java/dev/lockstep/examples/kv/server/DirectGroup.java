@@ -39,7 +39,6 @@ public final class DirectGroup implements RaftGroup {
     private int copies;
     private int copyCountRequests;
     private boolean silent;
-    private Role role = Role.LEADER;
     private volatile int lowestVersion = 2;
 
     public DirectGroup(StateMachine machine, Clock clock) {
@@ -66,11 +65,6 @@ public final class DirectGroup implements RaftGroup {
     /** Makes the next proposal or read fail without any effect. */
     public synchronized void failNext(RuntimeException failure) {
         failures.add(failure);
-    }
-
-    /** Sets the role that the status reports. */
-    public synchronized void role(Role reported) {
-        role = reported;
     }
 
     /** Sets the number of other replicas that have every entry. */
@@ -195,7 +189,7 @@ public final class DirectGroup implements RaftGroup {
     public synchronized GroupStatus status() {
         return new GroupStatus(
                 SELF,
-                role,
+                Role.LEADER,
                 1,
                 SELF,
                 log.size(),
