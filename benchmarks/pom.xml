@@ -39,6 +39,10 @@
             <artifactId>raft-admin</artifactId>
         </dependency>
         <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-jackson</artifactId>
+        </dependency>
+        <dependency>
             <groupId>com.google.code.gson</groupId>
             <artifactId>gson</artifactId>
         </dependency>
