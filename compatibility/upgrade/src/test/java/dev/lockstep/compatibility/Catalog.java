@@ -95,6 +95,7 @@ final class Catalog
             @Nullable String missing,
             @Nullable List<String> none) {}
 
+    @SuppressWarnings("ArrayRecordComponent") // the stored form of an array is under test
     record Bytes(byte[] value) {
         @Override
         public String toString() {
