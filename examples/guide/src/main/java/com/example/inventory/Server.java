@@ -69,8 +69,10 @@ public final class Server {
         } catch (NumberFormatException e) {
             respond(exchange, 400, "expected a number");
         } catch (CompletionException e) {
-            // 503: nothing happened. 504: the command may have been applied.
-            int status = e.getCause() instanceof NotDone ? 503 : 504;
+            int status = 504; // the command may have been applied
+            if (e.getCause() instanceof NotDone notDone) { // nothing happened
+                status = notDone.reason() == NotDone.Reason.REFUSED ? 400 : 503;
+            }
             respond(exchange, status, String.valueOf(e.getCause()));
         }
     }

@@ -28,7 +28,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -600,7 +599,7 @@ public final class Applier {
                     && (durable == null || !durable.holds(entry.index()))) {
                 load.longStepStarted(clock.nanoTime());
                 if (hashing != null && entry.payload().size() > 0) {
-                    hashing.request(state.hash(OptionalLong.empty()));
+                    hashing.request();
                 } else {
                     listener.hashed(state.hash(machine.stateHash()));
                 }

@@ -54,7 +54,7 @@ public final class ProposalValidator {
         }
     }
 
-    private static NotDone refusalFor(Throwable e) {
+    private NotDone refusalFor(Throwable e) {
         if (e instanceof NotDone explained
                 && (explained.reason() == NotDone.Reason.REFUSED
                         || explained.reason() == NotDone.Reason.BEHIND)) {
@@ -65,10 +65,12 @@ public final class ProposalValidator {
         NotDone refusal =
                 new NotDone(
                         NotDone.Reason.REFUSED,
-                        "the state machine refused the command ("
+                        "the state machine"
+                                + (holdBack == null ? "" : " on " + holdBack.self())
+                                + " refused the command ("
                                 + e
                                 + "); nothing was done. "
-                                + "Check that clients and hosts use the same command format");
+                                + "Check that clients and hosts use the same command format; during a deploy, this host may still run the old release");
         refusal.initCause(e);
         return refusal;
     }

@@ -6,12 +6,12 @@ import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.StateHasher;
+import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -42,7 +42,9 @@ public final class StateHashing {
     /** Whether a hash is running, or waits for the budget. */
     private volatile boolean busy;
 
-    private @Nullable StateHash postponed;
+    /** The index of the request that waits, or 0. */
+    private long postponedIndex;
+
     private volatile boolean hasWarned;
 
     /**
@@ -84,9 +86,10 @@ public final class StateHashing {
         return hostBudget.charge(nowNanos, estimateNanos - reservedNanos.getAndSet(estimateNanos));
     }
 
-    /** Adds the hash of the current state to those of the log and sessions at the same index. */
-    void request(StateHash library) {
-        postponed = busy ? library : null;
+    /** Hashes the current state, log and sessions. The sessions count against the budget too. */
+    void request() {
+        long index = applier.state().index();
+        postponedIndex = busy ? index : 0;
         if (busy) {
             return;
         }
@@ -94,11 +97,12 @@ public final class StateHashing {
         long startNanos = clock.nanoTime();
         long delayNanos = ownBudget.nextNanos(startNanos) - startNanos;
         if (delayNanos > 0) {
-            postponed = library;
+            postponedIndex = index;
             timer.accept(() -> applier.afterAll(this::resume), delayNanos);
             return;
         }
         try {
+            StateHash library = applier.state().hash(OptionalLong.empty());
             LongSupplier captured = hasher.capture();
             long captureNanos = clock.nanoTime() - startNanos;
             worker.execute(() -> compute(library, captured, captureNanos));
@@ -131,11 +135,11 @@ public final class StateHashing {
 
     private void resume() {
         busy = false;
-        StateHash waiting = postponed;
-        postponed = null;
-        if (waiting != null && applier.isRunning() && waiting.index() == applier.appliedIndex()) {
+        long index = postponedIndex;
+        postponedIndex = 0;
+        if (index != 0 && applier.isRunning() && index == applier.appliedIndex()) {
             applier.longStepStarted();
-            request(waiting);
+            request();
         }
     }
 

@@ -181,7 +181,7 @@ public final class LoopWatch {
                         ? ""
                         : " (seen " + probe.reports.suppressed() + " times since the last report)",
                 probe.loop == completionLoop || Threads.isApplyLoop(probe.name)
-                        ? ". Callbacks that block need RaftHost.Builder.callbacks(...)"
+                        ? ". If the stack shows a callback that blocks, use RaftHost.Builder.callbacks(...)"
                         : "",
                 stack);
         probe.reported = true;

@@ -48,6 +48,11 @@ public record MetricsListener(NodeId self, RaftMetrics metrics) implements RaftL
     }
 
     @Override
+    public void statesDiffer(GroupId group, long index, String evidence) {
+        metrics.faulted(Fault.Code.STATE_DIVERGED);
+    }
+
+    @Override
     public void diskFull(@Nullable Fault fault) {
         if (fault != null) {
             metrics.faulted(fault.code());

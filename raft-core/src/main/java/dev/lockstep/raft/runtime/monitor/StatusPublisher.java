@@ -98,7 +98,15 @@ public final class StatusPublisher {
     }
 
     public void statesDiffer(long index, String evidence) {
-        log.error(LOG, "{}: replicas differ at index {}: {}", group, index, evidence);
+        log.error(
+                LOG,
+                "{}: replicas differ at index {}, and no majority agrees, so all keep running and"
+                        + " their responses can be wrong. Look for nondeterminism in apply, such as"
+                        + " a clock or a random value; see STATE_DIVERGED in the troubleshooting"
+                        + " guide. Hashes: {}",
+                group,
+                index,
+                evidence);
         listener.statesDiffer(group, index, evidence);
     }
 
