@@ -136,9 +136,13 @@ public final class JsonBenchmark {
         write.print("snapshot, other thread");
         long beforeMib = heapMib();
         SnapshotSource source = machine.snapshot();
-        System.out.printf("heap: state %d MiB, capture %d MiB%n", stateMib, heapMib() - beforeMib);
-        Reference.reachabilityFence(source);
-        Reference.reachabilityFence(machine);
+        try {
+            System.out.printf(
+                    "heap: state %d MiB, capture %d MiB%n", stateMib, heapMib() - beforeMib);
+        } finally {
+            Reference.reachabilityFence(source);
+            Reference.reachabilityFence(machine);
+        }
     }
 
     private static int write(SnapshotSource source) {
