@@ -106,6 +106,7 @@ public final class Main {
                 new CommandLine(new LockstepCommand(connection, output))
                         .addSubcommand(new StatusCommand(connection, output))
                         .addSubcommand(new DoctorCommand(connection, output))
+                        .addSubcommand(new ResourcesCommand(connection, output))
                         .addSubcommand(new MembersCommand(connection, output))
                         .addSubcommand(new BackupCommand(connection, output))
                         .addSubcommand(new OptionsCommand(connection, output))

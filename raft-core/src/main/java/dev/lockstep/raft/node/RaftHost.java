@@ -25,6 +25,7 @@ import dev.lockstep.raft.spi.PeerResolver;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.RaftMetrics;
+import dev.lockstep.raft.spi.ResourceUse;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.spi.Storage;
 import dev.lockstep.raft.spi.StoredReplica;
@@ -177,6 +178,24 @@ public final class RaftHost implements AutoCloseable {
     /** Returns this host's current status. Does not block, but visits every group. */
     public HostStatus status() {
         return HostStatus.of(runtime.identity(), runtime.inspector(), memory());
+    }
+
+    /**
+     * Returns the resources that this host's groups and clients share, each with the owners that
+     * hold the most. Does not block, but visits every group.
+     */
+    public List<ResourceUse> resources() {
+        return runtime.resources().collect();
+    }
+
+    /**
+     * Adds the resources of a service that runs on this host to {@link #resources()}.
+     *
+     * @param report is called on any thread, and must not block
+     * @return the action that removes the report
+     */
+    public Runnable reportResources(Supplier<List<ResourceUse>> report) {
+        return runtime.resources().add(report);
     }
 
     /** Checks liveness and readiness. Equivalent to {@link #health(long) health(10_000)}. */

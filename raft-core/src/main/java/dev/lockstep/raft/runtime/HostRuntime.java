@@ -17,6 +17,7 @@ import dev.lockstep.raft.runtime.monitor.GuardedListener;
 import dev.lockstep.raft.runtime.monitor.GuardedMetrics;
 import dev.lockstep.raft.runtime.monitor.MetricsListener;
 import dev.lockstep.raft.runtime.monitor.RecentErrors;
+import dev.lockstep.raft.runtime.monitor.ResourceReports;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.spi.Clock;
@@ -74,6 +75,7 @@ public final class HostRuntime {
     private final RaftMetrics metrics;
     private final OptionChanger optionChanger;
     private final MemoryBudget memory;
+    private final ResourceReports resources = new ResourceReports();
     private final Callbacks callbacks;
     private final CoreLoops hostLoops;
     private final EventLoop logLoop;
@@ -335,6 +337,10 @@ public final class HostRuntime {
 
     public RaftMetrics metrics() {
         return metrics;
+    }
+
+    public ResourceReports resources() {
+        return resources;
     }
 
     public MemoryBudget memory() {

@@ -14,6 +14,7 @@ import dev.lockstep.raft.admin.api.LeadershipResult;
 import dev.lockstep.raft.admin.api.MembersRequest;
 import dev.lockstep.raft.admin.api.OptionsInfo;
 import dev.lockstep.raft.admin.api.OptionsRequest;
+import dev.lockstep.raft.admin.api.ResourcesInfo;
 import dev.lockstep.raft.admin.api.RevokeRequest;
 import dev.lockstep.raft.admin.api.SnapshotRequest;
 import dev.lockstep.raft.admin.api.TransferRequest;
@@ -59,6 +60,7 @@ public final class AdminApi implements AutoCloseable {
                     GroupQueries.DETAIL_PATH,
                     NodeReport.PATH,
                     OptionsInfo.PATH,
+                    ResourcesInfo.PATH,
                     NodeFacts.PATH,
                     Diagnosis.PATH,
                     "/v1/coordination",
@@ -151,6 +153,11 @@ public final class AdminApi implements AutoCloseable {
                                 CompletableFuture.completedFuture(coordination.groups());
                         case OptionsInfo.PATH ->
                                 CompletableFuture.completedFuture(OptionsReport.of(host));
+                        case ResourcesInfo.PATH ->
+                                CompletableFuture.completedFuture(
+                                        new ResourcesInfo(
+                                                host.identity().node().toString(),
+                                                host.resources()));
                         case "/v1/locks" -> coordination.locks(query);
                         case "/v1/leases" -> coordination.leases(query);
                         case "/v1/maps" -> coordination.maps(query);
