@@ -14,6 +14,7 @@ import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.RaftListener;
+import dev.lockstep.raft.spi.ResourceUse;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
@@ -63,6 +64,29 @@ class ClusterCommandsTest {
         for (String node : List.copyOf(hosts.keySet())) {
             stop(node);
         }
+    }
+
+    @Test
+    void resourcesNamesTheLargestOwnersAndTheNodesThatAreMissing() throws IOException {
+        startThree("g");
+        Map<String, Long> owners =
+                Map.of("client light", 1L, "client heavy", 70L, "client idle", 0L);
+        Runnable removal =
+                hosts.get("n2")
+                        .reportResources(
+                                () -> List.of(ResourceUse.of("seats", "seats", 71, 100, owners)));
+        stop("n3");
+
+        run("resources")
+                .prints("seats", "100", "client heavy (70), client light (1)", "n3 is not shown");
+        assertThat(run("resources --node n1 --json").json().toString())
+                .contains("n1")
+                .doesNotContain("n2", "seats");
+        run("resources --node n3").fails(Exit.REFUSED.code, "no node reported");
+        removal.run();
+        assertThat(run("resources --json").json().toString())
+                .contains("n2")
+                .doesNotContain("seats");
     }
 
     @Test
