@@ -131,6 +131,7 @@ public final class LeaderQuiescence {
     boolean onActivity(boolean byClient) {
         long quietNanos = env.options().sleepAfter().toNanos();
         if (quietNanos == 0) {
+            lastActivityNanos = env.now(); // sleepAfter may be set later
             return false;
         }
         boolean wasQuiescent = quiescent;

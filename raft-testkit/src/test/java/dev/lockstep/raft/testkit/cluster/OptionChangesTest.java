@@ -3,18 +3,22 @@ package dev.lockstep.raft.testkit.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.EffectiveOptions;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.testkit.machines.Counter;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -86,6 +90,28 @@ class OptionChangesTest {
     private RaftCluster cluster(RaftOptions options) {
         start(options, 1);
         return cluster;
+    }
+
+    @Test
+    void idleGroupQuiescesWhenSleepAfterIsSetAtRunTime() {
+        ReplicatedGroup<Counter> group = start(RaftOptions.defaults(), 1);
+        Set<String> quiescent = new HashSet<>();
+        for (String node : cluster.nodes()) {
+            group.on(node)
+                    .addListener(
+                            new RaftListener() {
+                                @Override
+                                public void sleeps(GroupId id, boolean asleep) {
+                                    if (asleep) {
+                                        quiescent.add(node);
+                                    }
+                                }
+                            });
+        }
+        cluster.pass(Duration.ofSeconds(5));
+        setOnAll("sleep-after", "2s");
+        cluster.pass(Duration.ofSeconds(3));
+        assertThat(quiescent).hasSize(3);
     }
 
     @Test
