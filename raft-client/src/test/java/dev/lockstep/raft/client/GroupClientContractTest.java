@@ -13,6 +13,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.spi.Command;
@@ -32,6 +33,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.LongStream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
@@ -102,6 +104,38 @@ class GroupClientContractTest {
                 assertThat(read.index()).isGreaterThanOrEqualTo(write.index());
             }
             assertThat(group.history()).isPresent().isEqualTo(cluster.local("n1").history());
+        }
+
+        @Test
+        void nullArgumentsAreRejected() throws Exception {
+            GroupClient group = connect(null);
+            RaftGroup local = cluster.hosts.get("n1").group("g");
+            RaftSession session = group.openSession().get();
+            List<ThrowingCallable> calls =
+                    List.of(
+                            () -> group.propose(null),
+                            () -> group.proposeUrgent(null),
+                            () -> group.proposeStamped(null),
+                            () -> group.proposeOnce(null),
+                            () -> group.proposeOnce(new SessionCommand(null, 1, 1, X)),
+                            () -> group.proposeOnce(new SessionCommand(session.id(), 1, 1, null)),
+                            () -> group.read(null),
+                            () -> group.read(X, null),
+                            () -> group.readStamped(null, ReadLevel.LINEARIZABLE),
+                            () -> group.readStamped(X, null),
+                            () -> group.nextEvents(null, 0),
+                            () -> group.subscribe(null, 0, batch -> {}),
+                            () -> group.subscribe("", 0, null),
+                            () -> group.subscribe("", 0, null, batch -> {}),
+                            () -> group.subscribeFromNow(null, batch -> {}),
+                            () -> group.subscribeFromNow("", null),
+                            () -> session.propose(null),
+                            () -> local.awaitVoter(null),
+                            () -> local.changeMembers(null),
+                            () -> local.addListener(null));
+            calls.forEach(
+                    call -> assertThatThrownBy(call).isInstanceOf(NullPointerException.class));
+            assertThat(session.propose(X).get().asLong()).isEqualTo(1);
         }
 
         @Test

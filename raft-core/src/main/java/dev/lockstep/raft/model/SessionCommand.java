@@ -1,5 +1,7 @@
 package dev.lockstep.raft.model;
 
+import java.util.Objects;
+
 /**
  * A command that takes effect at most once however often it is proposed (§6.3). The session and
  * sequence number identify it.
@@ -15,6 +17,8 @@ package dev.lockstep.raft.model;
 public record SessionCommand(
         SessionId session, long sequence, long lowestUnanswered, Payload command) {
     public SessionCommand {
+        Objects.requireNonNull(session, "session");
+        Objects.requireNonNull(command, "command");
         if (lowestUnanswered < 1 || sequence < lowestUnanswered) {
             throw new IllegalArgumentException(
                     "lowestUnanswered ("

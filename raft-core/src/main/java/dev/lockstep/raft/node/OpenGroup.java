@@ -21,6 +21,7 @@ import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.spi.StateMachine;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -62,11 +63,13 @@ final class OpenGroup implements RaftGroup {
 
     @Override
     public CompletableFuture<Payload> propose(Payload command) {
+        Objects.requireNonNull(command, "command");
         return failStop.callWith(GroupHandle::propose, handle, command);
     }
 
     @Override
     public CompletableFuture<Payload> proposeUrgent(Payload command) {
+        Objects.requireNonNull(command, "command");
         return failStop.call(() -> handle.proposeUrgent(command));
     }
 
@@ -82,16 +85,21 @@ final class OpenGroup implements RaftGroup {
 
     @Override
     public CompletableFuture<Payload> read(Payload query, ReadLevel level) {
+        Objects.requireNonNull(query, "query");
+        Objects.requireNonNull(level, "level");
         return failStop.call(() -> handle.read(query, level));
     }
 
     @Override
     public CompletableFuture<Stamped> proposeStamped(Payload command) {
+        Objects.requireNonNull(command, "command");
         return failStop.callWith(GroupHandle::proposeStamped, handle, command);
     }
 
     @Override
     public CompletableFuture<Stamped> readStamped(Payload query, ReadLevel level) {
+        Objects.requireNonNull(query, "query");
+        Objects.requireNonNull(level, "level");
         return failStop.call(() -> handle.readStamped(query, level));
     }
 
@@ -193,6 +201,7 @@ final class OpenGroup implements RaftGroup {
 
     @Override
     public CompletableFuture<Configuration> awaitVoter(NodeId voter) {
+        Objects.requireNonNull(voter, "node");
         return failStop.call(() -> handle.operator().awaitVoter(voter));
     }
 
@@ -218,6 +227,7 @@ final class OpenGroup implements RaftGroup {
 
     @Override
     public CompletableFuture<Configuration> changeMembers(MembershipChange change) {
+        Objects.requireNonNull(change, "change");
         return failStop.call(() -> handle.operator().changeMembers(change));
     }
 
