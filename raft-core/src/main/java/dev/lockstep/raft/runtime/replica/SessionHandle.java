@@ -14,6 +14,7 @@ import dev.lockstep.raft.runtime.loop.HostFailure;
 import dev.lockstep.raft.runtime.request.DerivedCall;
 import dev.lockstep.raft.runtime.request.ProposalCall;
 import dev.lockstep.raft.runtime.request.SequenceWindow;
+import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.ResultRelease;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -47,6 +48,7 @@ public final class SessionHandle {
     private boolean used = true;
     private @Nullable NotDone rejection;
     private boolean closing;
+    private EventLoop.@Nullable Cancellation keepAliveTimer;
 
     private SessionHandle(GroupHandle group, SessionId id) {
         this.group = group;
@@ -248,7 +250,19 @@ public final class SessionHandle {
     // ---- keep alive ----
 
     private void keepAliveLater() {
-        group.coreLoop().after(keepAliveIntervalNanos(), this::keepAlive);
+        long dueNanos = group.clock().nanoTime() + keepAliveIntervalNanos();
+        EventLoop.Cancellation timer = group.coreLoop().at(dueNanos, this::keepAlive);
+        synchronized (this) {
+            keepAliveTimer = timer;
+        }
+    }
+
+    /** Runs on the core loop, so after any {@link #keepAlive} that has seen the session open. */
+    private synchronized void cancelKeepAlive() {
+        if (keepAliveTimer != null) {
+            keepAliveTimer.cancel();
+            keepAliveTimer = null;
+        }
     }
 
     private void keepAlive() {
@@ -341,6 +355,7 @@ public final class SessionHandle {
                             "session " + id + " was closed by its client; nothing was done");
             now = inFlight.isEmpty();
         }
+        group.coreLoop().post(this::cancelKeepAlive);
         if (now) {
             proposeClose();
         }
