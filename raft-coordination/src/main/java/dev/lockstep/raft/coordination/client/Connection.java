@@ -23,6 +23,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -54,9 +55,12 @@ public final class Connection {
     private final EventLoop leaseLoop;
     private final SessionChannel session;
 
+    /**
+     * The order of each thread's last successful write. The value is of a JDK class, because a
+     * pooled thread keeps it after this connection has closed, and with it its class loader.
+     */
     @SuppressWarnings("ThreadLocalUsage") // each connection has its own order
-    private final ThreadLocal<SessionChannel.Writer> writers =
-            ThreadLocal.withInitial(SessionChannel.Writer::new);
+    private final ThreadLocal<AtomicLong> lastSucceeded = ThreadLocal.withInitial(AtomicLong::new);
 
     private final LeaseOrigins origins = new LeaseOrigins();
     private final Set<Runnable> closers = new LinkedHashSet<>();
@@ -133,7 +137,8 @@ public final class Connection {
      */
     public <T> CompletableFuture<T> submit(Payload command, Function<Payload, T> decode) {
         CompletableFuture<T> result = new CompletableFuture<>();
-        var write = new SessionChannel.Write<>(writers.get(), command, decode, result, result);
+        var write =
+                new SessionChannel.Write<>(lastSucceeded.get(), command, decode, result, result);
         dispatch(() -> session.submit(write, false));
         return result;
     }
@@ -142,7 +147,7 @@ public final class Connection {
     public <T> CompletableFuture<T> submitAsync(Payload command, Function<Payload, T> decode) {
         CompletableFuture<T> result = new CompletableFuture<>();
         CompletableFuture<T> copy = expose(result);
-        var write = new SessionChannel.Write<>(writers.get(), command, decode, result, copy);
+        var write = new SessionChannel.Write<>(lastSucceeded.get(), command, decode, result, copy);
         dispatch(() -> session.submit(write, true));
         return copy;
     }

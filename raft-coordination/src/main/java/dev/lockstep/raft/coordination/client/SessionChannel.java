@@ -17,6 +17,7 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -41,14 +42,11 @@ final class SessionChannel {
 
     private static final long EXPIRY_INTERVAL_NANOS = 250_000_000;
 
-    /** A thread that writes. Its field is confined to the loop. */
-    static final class Writer {
-        private long lastSucceeded;
-    }
-
     /** One call. It is not sent once {@code caller} is done. */
     static final class Write<T> {
-        private final Writer writer;
+        /** The order of the last successful write of the calling thread. */
+        private final AtomicLong lastSucceeded;
+
         private final Payload command;
         private final Function<Payload, T> decode;
         private final CompletableFuture<T> result;
@@ -59,12 +57,12 @@ final class SessionChannel {
 
         /** Creates a write. The caller's future is the result, or a copy of it. */
         Write(
-                Writer writer,
+                AtomicLong lastSucceeded,
                 Payload command,
                 Function<Payload, T> decode,
                 CompletableFuture<T> result,
                 CompletableFuture<T> caller) {
-            this.writer = writer;
+            this.lastSucceeded = lastSucceeded;
             this.command = command;
             this.decode = decode;
             this.result = result;
@@ -229,7 +227,7 @@ final class SessionChannel {
                 fail(
                         waiting.remove(),
                         new NotDone(NotDone.Reason.CLOSED, "the caller abandoned the write"));
-            } else if (next.rejection != null && next.order < next.writer.lastSucceeded) {
+            } else if (next.rejection != null && next.order < next.lastSucceeded.get()) {
                 fail(waiting.remove(), next.rejection);
             } else if (session == null) {
                 open();
@@ -303,7 +301,7 @@ final class SessionChannel {
 
     private void succeeded(Write<?> write, Payload response) {
         if (attemptEnded(write)) {
-            write.writer.lastSucceeded = Math.max(write.writer.lastSucceeded, write.order);
+            write.lastSucceeded.accumulateAndGet(write.order, Math::max);
             backoffNanos = Retry.MIN_DELAY_NANOS;
             lastSuccessNanos = connection.clock().nanoTime();
             lastFailure = null;
