@@ -37,10 +37,9 @@ final class EventBuffer {
     private final GroupId group;
     private final NavigableMap<Long, EventBatch> batches = new ConcurrentSkipListMap<>();
     private final NavigableMap<String, Long> lastIndexByTopic = new ConcurrentSkipListMap<>();
-    private final EvictedTopics evicted = new EvictedTopics();
+    private final EvictedTopics evicted;
     private final EventMemory memory;
     private volatile long sizeBytes;
-    private boolean registered;
     private boolean closed;
     private volatile long evictedIndex;
 
@@ -50,15 +49,13 @@ final class EventBuffer {
     EventBuffer(GroupId group, EventMemory memory) {
         this.memory = memory;
         this.group = group;
+        this.evicted = new EvictedTopics(memory::chargePrefixes);
+        memory.register(this);
     }
 
     /** Adds a batch, even one that exceeds the capacity by itself, and returns its weight. */
     long add(EventBatch batch) {
         long weightBytes = weightBytes(batch);
-        if (!registered && !closed) {
-            registered = true;
-            memory.register(this);
-        }
         append(batch, weightBytes);
         memory.evictIfNeeded(
                 this, weightBytes); // without this buffer's lock, because it takes others
@@ -118,6 +115,7 @@ final class EventBuffer {
     /** Releases the charge. The events stay readable for the calls that are being served. */
     void close() {
         memory.unregister(this);
+        evicted.close();
         synchronized (this) {
             if (!closed) {
                 closed = true;
@@ -139,7 +137,6 @@ final class EventBuffer {
      * @throws EventsCompacted if a matching event may be missing
      */
     EventPage read(String prefix, long afterIndex, long appliedIndex) {
-        evicted.track(prefix);
         long throughIndex = Math.max(afterIndex, appliedIndex);
         List<EventBatch> page = new ArrayList<>();
         long pageBytes = 0;
@@ -171,6 +168,16 @@ final class EventBuffer {
                             + ADVICE);
         }
         return new EventPage(page, throughIndex);
+    }
+
+    /** Records that a subscriber gets a page that ends at the index, and should call again. */
+    void expect(String prefix, long index) {
+        evicted.track(prefix, index);
+        memory.limitPrefixes();
+    }
+
+    EvictedTopics evictedTopics() {
+        return evicted;
     }
 
     /** Bounds a scan, so that thousands of narrow subscriptions do not each scan a whole burst. */

@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.PublishedEvent;
 import dev.lockstep.raft.runtime.request.PendingCall;
 import java.util.List;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
@@ -81,9 +82,24 @@ public final class EventFeed {
             EventPage page = buffer().read(prefix, afterIndex, appliedIndex);
             return page.batches().isEmpty()
                     ? park(prefix, afterIndex, page.throughIndex())
-                    : CompletableFuture.completedFuture(page);
+                    : CompletableFuture.completedFuture(expectNext(prefix, page));
         } catch (NotDone e) {
             return CompletableFuture.failedFuture(e);
+        } finally {
+            untrack(prefix, afterIndex);
+        }
+    }
+
+    /** Protects a subscriber from the eviction of other topics until it calls for its next page. */
+    private EventPage expectNext(String prefix, EventPage page) {
+        buffer().expect(prefix, page.throughIndex());
+        return page;
+    }
+
+    private void untrack(String prefix, long index) {
+        EventBuffer existing = buffer;
+        if (existing != null) {
+            existing.evictedTopics().untrack(prefix, index);
         }
     }
 
@@ -103,7 +119,8 @@ public final class EventFeed {
                                     synchronized (this) {
                                         cause = error == null ? refusal() : error;
                                         if (cause == null) {
-                                            deliver(call, () -> new EventPage(List.of(), index));
+                                            EventPage now = new EventPage(List.of(), index);
+                                            call.deliver(() -> call.future().complete(now));
                                             return;
                                         }
                                     }
@@ -119,12 +136,12 @@ public final class EventFeed {
         // Only the events that arrived during the caller's scan are read under the lock.
         EventPage page = buffer().read(prefix, scannedIndex, appliedIndex);
         if (!page.batches().isEmpty()) {
-            return CompletableFuture.completedFuture(page);
+            return CompletableFuture.completedFuture(expectNext(prefix, page));
         }
         Poll poll = new Poll(prefix, afterIndex, newCall());
         parked.add(prefix, poll);
         CompletableFuture<?> unused =
-                poll.call().future().whenComplete((result, error) -> unpark(poll));
+                poll.call().future().whenComplete((result, error) -> ended(poll, error));
         if (afterIndex < appliedIndex) {
             scheduleProgress();
         }
@@ -133,6 +150,15 @@ public final class EventFeed {
 
     private PendingCall<EventPage> newCall() {
         return PendingCall.readOnly(group, PendingCall.Route.CORE_APPLY_COMPLETION);
+    }
+
+    /** A caller that timed out or lost its connection calls again; one that cancelled does not. */
+    private void ended(Poll poll, @Nullable Throwable error) {
+        unpark(poll);
+        if (error != null
+                && !(error instanceof CancellationException || error instanceof NotDone)) {
+            buffer().expect(poll.prefix(), poll.afterIndex());
+        }
     }
 
     private synchronized void unpark(Poll poll) {
@@ -189,13 +215,11 @@ public final class EventFeed {
         for (Poll poll : polls) {
             if (poll.afterIndex() < appliedIndex) {
                 unpark(poll);
+                String prefix = poll.prefix();
+                long afterIndex = Math.max(poll.afterIndex(), quietIndex);
                 deliver(
-                        poll.call(),
-                        () ->
-                                buffer().read(
-                                                poll.prefix(),
-                                                Math.max(poll.afterIndex(), quietIndex),
-                                                appliedIndex));
+                        poll,
+                        () -> expectNext(prefix, buffer().read(prefix, afterIndex, appliedIndex)));
             }
         }
     }
@@ -207,7 +231,8 @@ public final class EventFeed {
         for (Poll poll : parked.all()) {
             if (poll.afterIndex() < appliedIndex) {
                 unpark(poll);
-                deliver(poll.call(), () -> progress);
+                EventPage page = expectNext(poll.prefix(), progress);
+                deliver(poll, () -> page);
             }
         }
     }
@@ -275,12 +300,15 @@ public final class EventFeed {
         }
     }
 
-    private static void deliver(PendingCall<EventPage> call, Supplier<EventPage> page) {
+    private void deliver(Poll poll, Supplier<EventPage> page) {
+        PendingCall<EventPage> call = poll.call();
         call.deliver(
                 () -> {
                     try {
                         EventPage built = page.get();
-                        call.future().complete(built);
+                        if (!call.future().complete(built)) {
+                            untrack(poll.prefix(), built.throughIndex());
+                        }
                         if (!built.batches().isEmpty()) {
                             call.forgetResult(); // the host lists a finished call for a while
                         }

@@ -4,6 +4,7 @@ import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Keeps the event buffers of all groups of a host within one account. It evicts from the largest
@@ -11,10 +12,14 @@ import java.util.Set;
  * Thread-safe.
  */
 public final class EventMemory {
+    /** The prefixes of subscribers that are between two calls may use this part of the budget. */
+    private static final int PREFIX_DIVISOR = 16;
+
     final MemoryBudget.Account account;
 
     private final MemoryBudget budget;
     private final Set<EventBuffer> buffers = new LinkedHashSet<>();
+    private final AtomicLong prefixBytes = new AtomicLong();
 
     public EventMemory(MemoryBudget budget) {
         this.budget = budget;
@@ -27,6 +32,32 @@ public final class EventMemory {
 
     synchronized void unregister(EventBuffer buffer) {
         buffers.remove(buffer);
+    }
+
+    void chargePrefixes(long bytes) {
+        prefixBytes.addAndGet(bytes);
+        if (bytes > 0) {
+            account.charge(bytes);
+        } else {
+            account.release(-bytes);
+        }
+    }
+
+    /** Takes prefixes from the groups that have the most. A subscriber may never call again. */
+    void limitPrefixes() {
+        if (prefixBytes.get() > budget.limitBytes() / PREFIX_DIVISOR) {
+            forgetPrefixes();
+        }
+    }
+
+    private synchronized void forgetPrefixes() {
+        long largest = 0;
+        for (EventBuffer buffer : buffers) {
+            largest = Math.max(largest, buffer.evictedTopics().prefixBytes());
+        }
+        for (EventBuffer buffer : buffers) {
+            buffer.evictedTopics().forgetDownTo(largest * 7 / 8);
+        }
     }
 
     /**

@@ -6,12 +6,13 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.Iterator;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,15 +21,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It divides all strings into ranges, each with the last evicted index of its topics. A topic
  * starts in a range of its own. To stay small the summary merges the most similar neighbors, which
- * can cause false positives but no false negatives. It never merges across the ends of a recently
- * requested prefix, so the result for such a prefix stays exact however many other topics there
- * are.
+ * can cause false positives but no false negatives. It never merges across the ends of the prefix
+ * of a subscriber that is between two calls, so the result for that prefix stays exact however many
+ * other topics there are. A parked call needs no such protection.
  */
 final class EvictedTopics {
     private static final long MAX_BYTES = 1 << 20;
     private static final long MIN_BYTES = 4 << 10;
 
-    /** Requested prefixes may take this many times the bytes of the other ranges. */
+    /** Tracked prefixes may take this many times the bytes of the other ranges. */
     private static final int PREFIX_SHARE = 4;
 
     /** A map entry, an index and a string without its content. */
@@ -37,14 +38,23 @@ final class EvictedTopics {
     /** Each range reaches from its key to the next. */
     private final NavigableMap<String, Long> ranges = new TreeMap<>(Map.of("", 0L));
 
-    /** The requested prefixes, least recent first. */
-    private final Set<String> prefixes = new LinkedHashSet<>();
+    /** The number of subscribers that are between two calls, by position, oldest first. */
+    private final Map<Position, Integer> absent = new LinkedHashMap<>();
 
+    private final LongConsumer charge;
+    private boolean closed;
     private long limitBytes = MAX_BYTES;
     private long rangeBytes;
     private long prefixBytes;
 
     private record Boundary(String key, int sharedLength) {}
+
+    private record Position(String prefix, long index) {}
+
+    /** Creates a summary that reports each change in the size of its tracked prefixes. */
+    EvictedTopics(LongConsumer charge) {
+        this.charge = charge;
+    }
 
     synchronized void add(EventBatch batch) {
         Long index = batch.index();
@@ -61,24 +71,51 @@ final class EvictedTopics {
         }
     }
 
-    /** Keeps the results for a prefix exact from now on, until newer prefixes displace it. */
-    synchronized void track(String prefix) {
-        boolean known = prefixes.remove(prefix);
-        prefixes.add(prefix);
-        if (!known) {
-            prefixBytes += 2 * bytesOf(prefix);
-            split(prefix);
-            String end = endOf(prefix);
-            if (end != null) {
-                split(end);
-            }
-            mergeIfNeeded();
+    /** Keeps the results for a prefix exact for a subscriber that will resume after the index. */
+    synchronized void track(String prefix, long index) {
+        if (!closed && absent.merge(new Position(prefix, index), 1, Integer::sum) == 1) {
+            addPrefixBytes(2 * bytesOf(prefix));
+            forgetDownTo(PREFIX_SHARE * limitBytes);
         }
     }
 
-    /** Sets about how much heap the ranges take, apart from those of requested prefixes. */
+    /** Records that a subscriber has resumed, or never will. */
+    synchronized void untrack(String prefix, long index) {
+        Position position = new Position(prefix, index);
+        if (absent.remove(position, 1)) {
+            addPrefixBytes(-2 * bytesOf(prefix));
+        } else {
+            absent.computeIfPresent(position, (same, count) -> count - 1);
+        }
+    }
+
+    synchronized long prefixBytes() {
+        return prefixBytes;
+    }
+
+    /** Forgets the subscribers that have been absent longest. Most of those have closed. */
+    synchronized void forgetDownTo(long bytes) {
+        while (prefixBytes > bytes) {
+            Iterator<Position> oldest = absent.keySet().iterator();
+            addPrefixBytes(-2 * bytesOf(oldest.next().prefix()));
+            oldest.remove();
+        }
+    }
+
+    synchronized void close() {
+        closed = true;
+        forgetDownTo(0);
+    }
+
+    private void addPrefixBytes(long bytes) {
+        prefixBytes += bytes;
+        charge.accept(bytes);
+    }
+
+    /** Sets about how much heap the ranges take, apart from those of tracked prefixes. */
     synchronized void limitTo(long bytes) {
         limitBytes = Math.max(MIN_BYTES, Math.min(MAX_BYTES, bytes));
+        forgetDownTo(PREFIX_SHARE * limitBytes);
         mergeIfNeeded();
     }
 
@@ -107,15 +144,12 @@ final class EvictedTopics {
 
     /** Frees half of the bytes at once, because each pass visits all ranges. */
     private void mergeIfNeeded() {
-        while (prefixBytes > PREFIX_SHARE * limitBytes) {
-            Iterator<String> oldest = prefixes.iterator();
-            prefixBytes -= 2 * bytesOf(oldest.next());
-            oldest.remove();
-        }
         if (rangeBytes <= limitBytes + prefixBytes * 3 / 2) {
             return;
         }
-        for (Boundary boundary : removableBoundaries()) {
+        Set<String> kept = trackedBoundaries();
+        kept.forEach(this::split);
+        for (Boundary boundary : removableBoundaries(kept)) {
             if (rangeBytes <= limitBytes / 2 + prefixBytes) {
                 return;
             }
@@ -125,10 +159,20 @@ final class EvictedTopics {
         }
     }
 
+    private Set<String> trackedBoundaries() {
+        Set<String> boundaries = new HashSet<>();
+        for (Position position : absent.keySet()) {
+            boundaries.add(position.prefix());
+            String end = endOf(position.prefix());
+            if (end != null) {
+                boundaries.add(end);
+            }
+        }
+        return boundaries;
+    }
+
     /** Lists first the boundaries whose removal affects only the longest prefixes. */
-    private List<Boundary> removableBoundaries() {
-        Set<@Nullable String> kept = new HashSet<>(prefixes);
-        prefixes.forEach(prefix -> kept.add(endOf(prefix)));
+    private List<Boundary> removableBoundaries(Set<String> kept) {
         List<String> keys = new ArrayList<>(ranges.keySet());
         List<Boundary> removable = new ArrayList<>();
         for (int i = 1; i < keys.size(); i++) {

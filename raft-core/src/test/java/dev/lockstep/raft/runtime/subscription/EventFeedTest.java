@@ -15,16 +15,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 
 class EventFeedTest {
     private static final Payload MIB = Payload.wrap(new byte[1 << 20]);
     private final Queue<Runnable> completions = new ArrayDeque<>();
     private final Queue<Runnable> timers = new ArrayDeque<>();
+    private final MemoryBudget budget = new MemoryBudget(1L << 30);
     private final EventFeed feed =
             new EventFeed(
                     new DetachedGroup(completions::add),
-                    new EventMemory(new MemoryBudget(1L << 30)),
+                    new EventMemory(budget),
                     (task, nanos) -> timers.add(task));
 
     private void publish(long index, String topic, Payload data) {
@@ -81,7 +83,7 @@ class EventFeedTest {
 
     @Test
     void absentSubscriberSurvivesTheEvictionOfManySiblings() {
-        feed.next("orders/100007/limits", 0).cancel(false);
+        feed.next("orders/100007/limits", 0).completeExceptionally(new TimeoutException());
         Payload data = Payload.wrap(new byte[1024]);
         for (int i = 1; i <= 20_000; i++) {
             publish(i, "orders/" + (100_000 + i) + "/status", data);
@@ -90,6 +92,35 @@ class EventFeedTest {
         assertThat(page(feed.next("orders/100007/limits", 0)).batches()).hasSize(1);
         assertThatThrownBy(() -> page(feed.next("orders/100007/", 0)))
                 .hasCauseInstanceOf(SubscriberTooSlow.class);
+    }
+
+    @Test
+    void busySubscriberSurvivesTheEvictionOfManySiblingsWhenAnotherCloses() {
+        String prefix = "orders/100007/limits";
+        var busy = feed.next(prefix, 0);
+        publish(1, prefix, Payload.EMPTY);
+        assertThat(page(busy).throughIndex()).isEqualTo(1);
+        feed.applied(2);
+        feed.next(prefix, 2).cancel(false);
+        Payload data = Payload.wrap(new byte[1024]);
+        for (int i = 3; i <= 20_000; i++) {
+            publish(i, "orders/" + (100_000 + i) + "/status", data);
+        }
+        publish(20_001, prefix, data);
+        assertThat(page(feed.next(prefix, 1)).batches()).hasSize(1);
+    }
+
+    @Test
+    void prefixIsChargedOnlyBetweenTwoCalls() {
+        var first = feed.next("a", 0);
+        var overtaken = feed.next("b", 0);
+        feed.applied(1);
+        feed.reportProgress();
+        overtaken.cancel(false);
+        assertThat(page(first).throughIndex()).isEqualTo(1);
+        assertThat(budget.usedBytes()).isPositive();
+        feed.next("a", 1).cancel(false);
+        assertThat(budget.usedBytes()).isZero();
     }
 
     @Test

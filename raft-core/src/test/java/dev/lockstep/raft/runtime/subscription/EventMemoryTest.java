@@ -45,6 +45,22 @@ class EventMemoryTest {
     }
 
     @Test
+    void subscribersThatNeverReturnUseALimitedPartOfTheBudget() {
+        EventBuffer quiet = publish(0, 0);
+        quiet.expect("quiet", 0);
+        for (int group = 0; group < 20; group++) {
+            EventBuffer buffer = publish(0, 0);
+            for (int job = 0; job < 2000; job++) {
+                buffer.expect("job/" + job, 0);
+            }
+        }
+        assertThat(budget.usedBytes()).isBetween(1L << 20, 2L << 20);
+        assertThat(quiet.evictedTopics().prefixBytes()).isPositive();
+        buffers.forEach(EventBuffer::close);
+        assertThat(budget.usedBytes()).isZero();
+    }
+
+    @Test
     void batchLargerThanTheBudgetIsReadableAndDisplacesNoOtherGroup() {
         EventBuffer small = publish(10, 100);
         assertThat(publish(1, 33 << 20).read("", 0, 1).batches()).hasSize(1);

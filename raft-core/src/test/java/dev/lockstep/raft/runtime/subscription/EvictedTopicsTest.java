@@ -11,7 +11,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class EvictedTopicsTest {
-    private final EvictedTopics evicted = new EvictedTopics();
+    private final EvictedTopics evicted = new EvictedTopics(bytes -> {});
     private final List<String> topics = new ArrayList<>();
     private final Random random = new Random(1);
 
@@ -43,7 +43,7 @@ class EvictedTopicsTest {
         List<String> tracked = new ArrayList<>();
         for (int i = 0; i < 30; i++) {
             tracked.add(randomText(5));
-            evicted.track(tracked.get(i));
+            evicted.track(tracked.get(i), 0);
         }
         for (int i = 0; i < 2000; i++) {
             evict(randomText(6) + randomText(1));
@@ -71,7 +71,7 @@ class EvictedTopicsTest {
         evicted.limitTo(8 << 10);
         for (int i = 0; i < 5000; i++) {
             evict("t" + random.nextLong());
-            evicted.track("t" + random.nextLong());
+            evicted.track("t" + random.nextLong(), i);
             assertThat(evicted.sizeBytes()).isLessThanOrEqualTo(56 << 10);
         }
     }
