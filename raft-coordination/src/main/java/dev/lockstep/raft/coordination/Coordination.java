@@ -4,6 +4,7 @@ import dev.lockstep.raft.coordination.client.Acquisitions;
 import dev.lockstep.raft.coordination.client.Connection;
 import dev.lockstep.raft.coordination.client.ConnectionMonitor;
 import dev.lockstep.raft.coordination.client.CoordinationMetrics;
+import dev.lockstep.raft.coordination.client.DirectGroup;
 import dev.lockstep.raft.coordination.client.LatchWaiters;
 import dev.lockstep.raft.coordination.client.LeaseKeeper;
 import dev.lockstep.raft.coordination.client.LeaseReaper;
@@ -20,6 +21,7 @@ import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.runtime.request.DirectCalls;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.Workers;
@@ -44,7 +46,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Futures complete, and listeners run, on one callback thread. Code on that thread may call
  * blocking methods, but must not wait for a future of this client. Keep-alives and loss
- * notifications have their own threads.
+ * notifications have their own threads. No call needs the callback executor of the host or of the
+ * remote client, so tasks on that executor may block here.
  */
 public final class Coordination implements AutoCloseable {
     /** The name of the group, unless {@link Builder#group} sets another. */
@@ -76,7 +79,7 @@ public final class Coordination implements AutoCloseable {
         this.quota = quota;
         this.group = group;
         this.replica = replica;
-        connection = new Connection(group, builder.clock, builder.workers);
+        connection = new Connection(DirectGroup.of(group), builder.clock, builder.workers);
         metrics = new CoordinationMetrics(connection, builder.metricsOn(host));
         monitor =
                 new ConnectionMonitor<>(
@@ -415,7 +418,7 @@ public final class Coordination implements AutoCloseable {
             connection.loop().execute(levels::run);
             new LeaseReaper(connection, replica, machine.leases()).start();
             connection.loop().execute(new QuotaKeeper(connection, replica, machine.quota())::run);
-            Connection.always(replica.stopped(), coordination::startClosing);
+            Connection.always(DirectCalls.start(replica::stopped), coordination::startClosing);
             return coordination;
         }
     }

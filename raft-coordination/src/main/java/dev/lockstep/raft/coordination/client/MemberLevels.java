@@ -4,6 +4,7 @@ import dev.lockstep.raft.coordination.state.FeatureGate;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.runtime.request.DirectCalls;
 import java.util.Map;
 
 /**
@@ -58,7 +59,7 @@ public final class MemberLevels implements FeatureGate.Members {
                 && levels.values().stream().anyMatch(l -> l < MemberCapabilities.CURRENT_LEVEL)) {
             catchingUp = true;
             connection.on(
-                    group.awaitReady(),
+                    DirectCalls.start(group::awaitReady),
                     applied -> {
                         catchingUp = false;
                         settled = levels;

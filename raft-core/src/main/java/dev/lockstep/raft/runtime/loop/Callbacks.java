@@ -90,6 +90,10 @@ public final class Callbacks implements Executor {
         return completionThread == Thread.currentThread();
     }
 
+    public boolean hasApplicationExecutor() {
+        return application != null;
+    }
+
     public boolean inApplicationExecutor() {
         return application != null && application.isRunningOnCurrentThread();
     }

@@ -133,6 +133,7 @@ public class PendingCall<T> implements GuardedFuture.Call, OpenCalls.Call, Resul
         this.core = core;
         this.group = group;
         this.readOnly = readOnly;
+        bypassesExecutor = callbacks.hasApplicationExecutor() && DirectCalls.isActive();
         ROUTE.setRelease(this, route);
         callbacks.failStop().calls().add(this);
     }
@@ -171,7 +172,11 @@ public class PendingCall<T> implements GuardedFuture.Call, OpenCalls.Call, Resul
 
     void abort(CompletableFuture<?> target, HostFailure failure) {
         Runnable failing = () -> fail(target, failure);
-        callbacks.fromLoop(() -> JvmErrors.retry(failing));
+        if (bypassesExecutor) {
+            JvmErrors.retry(failing);
+        } else {
+            callbacks.fromLoop(() -> JvmErrors.retry(failing));
+        }
     }
 
     private void fail(CompletableFuture<?> target, HostFailure failure) {
