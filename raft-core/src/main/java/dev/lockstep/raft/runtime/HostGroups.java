@@ -237,7 +237,6 @@ public final class HostGroups {
                             callbacks,
                             new PendingBytes(
                                     pendingBytes,
-                                    open::size,
                                     new GroupAccount(first.budget(), MemoryUse.REQUESTS)),
                             random.nextLong() >>> 1,
                             this::forget);

@@ -20,6 +20,7 @@ import dev.lockstep.raft.runtime.monitor.RecentErrors;
 import dev.lockstep.raft.runtime.monitor.ResourceReports;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
+import dev.lockstep.raft.runtime.replica.MemoryReport;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -252,6 +253,7 @@ public final class HostRuntime {
                         store.snapshots(),
                         hostLoops.first().failureDetector(),
                         attributes);
+        Runnable unusedRemoval = resources.add(() -> MemoryReport.of(memory, open.values()));
         drain = new HostDrain(self.node(), hostLoops, open.values(), callbacks);
         transport.start(
                 store.identity(),

@@ -18,14 +18,16 @@ import java.util.concurrent.atomic.AtomicLongFieldUpdater;
  *   <li>Half of the budget is reserved for the uses, and they share the other half. No use can
  *       therefore starve another. The cache gets half of what the others leave of the shared half,
  *       so it shrinks as they grow.
- *   <li>An account grows only while it holds less than is free for its use. One greedy account gets
- *       half, two get a third each, and space remains for a further one.
- *   <li>An empty account is granted a charge of any size while anything is free for its use, so a
- *       large command is neither starved by small ones nor refused for ever.
+ *   <li>An account grows by {@link FairShare#BACKLOG} within what is free for its use.
+ *   <li>An empty account that the second rule refuses may borrow its first charge. Loans do not
+ *       reduce what is free for others. Requests, the log and applying each have a pool of 1/32 of
+ *       the budget, again divided by {@link FairShare#BACKLOG}, because stuck groups that fill up
+ *       one after another leave almost nothing. In addition, while anything is free, each use lends
+ *       one charge of any size at a time, so that no command is too large for the budget.
  * </ol>
  *
- * <p>The total can exceed the limit by one such charge per use, by one charge per thread that races
- * with another, and by {@linkplain Account#charge unconditional charges}.
+ * <p>The total can exceed the limit by the loans, by one charge per thread that races with another,
+ * and by {@linkplain Account#charge unconditional charges}.
  */
 public final class MemoryBudget {
     /** The smallest limit. */
@@ -36,10 +38,18 @@ public final class MemoryBudget {
     /** Keeps the counters 128 bytes apart, because different threads write them. */
     private static final int STRIDE = 16;
 
+    // The counters of each use. The loans are part of the total.
+    private static final int TOTAL = 0;
+    private static final int POOL_LOANS = 1;
+    private static final int LARGE_LOAN = 2;
+
+    /** Stands for the counter of a loan that cannot be granted. */
+    private static final int NO_LOAN = -1;
+
     private final AtomicLongArray used = new AtomicLongArray(USES.length * STRIDE);
     private volatile long limitBytes;
 
-    /** The waiting charges of each use, oldest first. Guarded by itself. */
+    /** The waiting charges of each use, oldest first. Its lock also guards the loans. */
     private final List<ArrayDeque<Waiter>> waiters = new ArrayList<>();
 
     private volatile int waiting;
@@ -90,6 +100,11 @@ public final class MemoryBudget {
         return limitBytes;
     }
 
+    /** Returns the most that a use may hold beside the others' present charges, without loans. */
+    public long limitBytes(MemoryUse use) {
+        return limitBytes / MemoryUse.PARTS * use.reservedParts + sharedBytes(use);
+    }
+
     /** Returns the total of all charges. */
     public long usedBytes() {
         long total = 0;
@@ -101,11 +116,23 @@ public final class MemoryBudget {
 
     /** Returns the total of the charges for one use. */
     public long usedBytes(MemoryUse use) {
-        return used.get(use.index() * STRIDE);
+        return count(use, TOTAL);
+    }
+
+    private long count(MemoryUse use, int counter) {
+        return used.get(use.index() * STRIDE + counter);
+    }
+
+    private void add(MemoryUse use, int counter, long bytes) {
+        used.addAndGet(use.index() * STRIDE + counter, bytes);
     }
 
     /** Returns how much more a use may hold; negative if it holds too much. */
     public long freeBytes(MemoryUse use) {
+        return freeReservedBytes(use) + sharedBytes(use);
+    }
+
+    private long sharedBytes(MemoryUse use) {
         long shared = limitBytes / 2;
         for (MemoryUse other : USES) {
             if (other != use) {
@@ -113,11 +140,34 @@ public final class MemoryBudget {
             }
         }
         shared = Math.max(0, shared);
-        return freeReservedBytes(use) + (use == MemoryUse.CACHE ? shared / 2 : shared);
+        return use == MemoryUse.CACHE ? shared / 2 : shared;
     }
 
     private long freeReservedBytes(MemoryUse use) {
-        return limitBytes / MemoryUse.PARTS * use.reservedParts - usedBytes(use);
+        long loans = count(use, POOL_LOANS) + count(use, LARGE_LOAN);
+        return limitBytes / MemoryUse.PARTS * use.reservedParts - usedBytes(use) + loans;
+    }
+
+    /** Returns whether an account that holds {@code heldBytes} would be granted more now. */
+    public boolean fits(MemoryUse use, long heldBytes, long moreBytes) {
+        return isWithinShare(use, heldBytes, moreBytes)
+                || (heldBytes == 0 && lender(use, moreBytes) != NO_LOAN);
+    }
+
+    private boolean isWithinShare(MemoryUse use, long heldBytes, long moreBytes) {
+        long more = Math.max(1, moreBytes); // an account at its limit has no space for anything
+        // The first test reads the counters of one use instead of all.
+        return FairShare.BACKLOG.allows(heldBytes, more, freeReservedBytes(use))
+                || FairShare.BACKLOG.allows(heldBytes, more, freeBytes(use));
+    }
+
+    /** Returns the counter from which an empty account could borrow a charge. */
+    private int lender(MemoryUse use, long bytes) {
+        long poolBytes = limitBytes / MemoryUse.PARTS * use.poolParts - count(use, POOL_LOANS);
+        if (FairShare.BACKLOG.allows(0, Math.max(1, bytes), poolBytes)) {
+            return POOL_LOANS;
+        }
+        return count(use, LARGE_LOAN) == 0 && freeBytes(use) > 0 ? LARGE_LOAN : NO_LOAN;
     }
 
     /** Opens an empty account. An account needs no closing once it is empty again. */
@@ -130,11 +180,17 @@ public final class MemoryBudget {
         synchronized (waiters) {
             for (MemoryUse use : USES) {
                 Iterator<Waiter> queue = waiters.get(use.index()).iterator();
-                while (queue.hasNext() && freeBytes(use) > 0) {
+                long refusedBytes = Long.MAX_VALUE; // the least that an empty account did not get
+                while (queue.hasNext()) {
                     Waiter next = queue.next();
+                    if (next.bytes() >= refusedBytes) {
+                        continue;
+                    }
                     if (next.account().tryCharge(next.bytes())) {
                         queue.remove();
                         granted.add(next.granted());
+                    } else if (next.account().held == 0) {
+                        refusedBytes = next.bytes();
                     }
                 }
             }
@@ -161,6 +217,11 @@ public final class MemoryBudget {
         private final MemoryUse use;
         private volatile long held;
 
+        /** The part of {@link #held} that is borrowed. Releases repay it first. */
+        private volatile long loanBytes;
+
+        private int lender;
+
         private Account(MemoryBudget budget, MemoryUse use) {
             this.budget = budget;
             this.use = use;
@@ -174,26 +235,46 @@ public final class MemoryBudget {
 
         /**
          * Returns how much this account should ask for at most, to size a batch. An empty account
-         * is granted more, unless this returns 0.
+         * may be granted more.
          */
         public long availableBytes() {
-            return held == CLOSED ? 0 : Math.max(0, budget.freeBytes(use) - bytes());
+            return held == CLOSED ? 0 : FairShare.BACKLOG.available(bytes(), budget.freeBytes(use));
         }
 
         /** Returns whether {@link #tryCharge} would succeed now. */
         public boolean fits(long bytes) {
             long now = held;
-            if (now == CLOSED) {
-                return false;
-            }
-            long needed = now == 0 ? 1 : now + bytes;
-            // The first test reads one counter instead of all.
-            return needed <= budget.freeReservedBytes(use) || needed <= budget.freeBytes(use);
+            return now != CLOSED && budget.fits(use, now, bytes);
         }
 
         /** Charges the bytes if they fit, and returns whether it did. */
         public boolean tryCharge(long bytes) {
-            return fits(bytes) && add(bytes);
+            long now = held;
+            if (now != CLOSED && budget.isWithinShare(use, now, bytes)) {
+                return add(bytes);
+            }
+            return now == 0 && borrow(bytes);
+        }
+
+        private boolean borrow(long bytes) {
+            synchronized (budget.waiters) {
+                int from = budget.lender(use, bytes);
+                if (from == NO_LOAN || loanBytes > 0 || !add(bytes)) {
+                    return false;
+                }
+                lender = from;
+                loanBytes = bytes;
+                budget.add(use, from, bytes);
+                return true;
+            }
+        }
+
+        private void repay(long bytes) {
+            synchronized (budget.waiters) {
+                long repaid = Math.min(bytes, loanBytes);
+                loanBytes -= repaid;
+                budget.add(use, lender, -repaid);
+            }
         }
 
         /**
@@ -223,6 +304,9 @@ public final class MemoryBudget {
 
         /** Returns bytes that were charged. */
         public void release(long bytes) {
+            if (loanBytes > 0) {
+                repay(bytes);
+            }
             if (bytes != 0 && add(-bytes) && budget.waiting > 0) {
                 budget.grantWaiting();
             }
@@ -245,8 +329,9 @@ public final class MemoryBudget {
             if (last == CLOSED) {
                 return;
             }
-            budget.used.addAndGet(use.index() * STRIDE, -last);
             synchronized (budget.waiters) {
+                repay(loanBytes);
+                budget.add(use, TOTAL, -last);
                 budget.waiters.get(use.index()).removeIf(waiter -> waiter.account() == this);
             }
             budget.grantWaiting();
@@ -261,7 +346,7 @@ public final class MemoryBudget {
                 }
                 assert before + bytes >= 0 : use + " released " + -bytes + " of " + before;
             } while (!HELD.compareAndSet(this, before, before + bytes));
-            budget.used.addAndGet(use.index() * STRIDE, bytes);
+            budget.add(use, TOTAL, bytes);
             return true;
         }
     }

@@ -6,13 +6,13 @@ package dev.lockstep.raft.spi;
  */
 public enum MemoryUse {
     /** Proposals and queries that were accepted and have not completed. */
-    REQUESTS(6),
+    REQUESTS(6, 2),
     /** Log entries that cannot be evicted, because they are not yet synced or committed. */
-    LOG(6),
+    LOG(6, 2),
     /** Log entries that are kept only to save a read from disk. */
     CACHE(0),
     /** Log entries that are being read from disk, or are queued for a state machine. */
-    APPLY(4),
+    APPLY(4, 2),
     /** Messages from peers and clients that are being received or wait for a thread. */
     INCOMING(3),
     /** Messages that wait for a peer's connection. */
@@ -29,8 +29,16 @@ public enum MemoryUse {
 
     final int reservedParts;
 
+    /** The size of the pool for first charges, in the uses that a stuck group can hold for long. */
+    final int poolParts;
+
     MemoryUse(int reservedParts) {
+        this(reservedParts, 0);
+    }
+
+    MemoryUse(int reservedParts, int poolParts) {
         this.reservedParts = reservedParts;
+        this.poolParts = poolParts;
     }
 
     @SuppressWarnings("EnumOrdinal") // only indexes counters in memory

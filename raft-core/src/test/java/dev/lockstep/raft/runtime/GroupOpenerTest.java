@@ -219,7 +219,7 @@ class GroupOpenerTest {
                         .queue(group),
                 new ProposalValidator(new Machine(), null),
                 new Callbacks(Runnable::run, null),
-                new PendingBytes(new LongAdder(), () -> 1),
+                new PendingBytes(new LongAdder()),
                 1,
                 closed::add);
     }

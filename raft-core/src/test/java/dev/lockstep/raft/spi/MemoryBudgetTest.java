@@ -26,7 +26,11 @@ class MemoryBudgetTest {
     private List<Account> exhaust(MemoryUse use) {
         List<Account> accounts = new ArrayList<>();
         while (budget.freeBytes(use) > 0) {
-            accounts.add(filled(use));
+            Account account = filled(use);
+            if (account.bytes() == 0) {
+                account.charge(budget.freeBytes(use));
+            }
+            accounts.add(account);
         }
         return accounts;
     }
@@ -53,6 +57,32 @@ class MemoryBudgetTest {
         assertThat(filled(MemoryUse.REQUESTS).bytes()).isEqualTo(free / 4);
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {300_000, MIB, 5 * MIB, 30 * MIB, 100 * MIB})
+    void largeChargesLeaveMemoryForABusyLightAccount(long bytes) {
+        for (int i = 0; i < 1000; i++) {
+            boolean unused = budget.account(MemoryUse.LOG).tryCharge(bytes);
+        }
+        assertThat(filled(MemoryUse.LOG).bytes()).isGreaterThan(128 << 10);
+    }
+
+    @Test
+    void emptyAccountBorrowsFromThePoolWhenNothingIsFree() {
+        budget.account(MemoryUse.LOG).charge(64 * MIB);
+        long free = budget.freeBytes(MemoryUse.LOG);
+        Account light = budget.account(MemoryUse.LOG);
+
+        assertThat(light.tryCharge(MIB + 1)).isFalse();
+        assertThat(light.tryCharge(MIB)).isTrue();
+        assertThat(light.tryCharge(1)).isFalse();
+        assertThat(budget.fits(MemoryUse.LOG, 0, MIB)).isFalse();
+        assertThat(budget.fits(MemoryUse.LOG, 0, MIB / 2)).isTrue();
+        assertThat(budget.freeBytes(MemoryUse.LOG)).isEqualTo(free);
+
+        light.release(MIB);
+        assertThat(budget.fits(MemoryUse.LOG, 0, MIB)).isTrue();
+    }
+
     @Test
     void cacheShrinksAsOtherUsesGrow() {
         budget.account(MemoryUse.CACHE).charge(budget.freeBytes(MemoryUse.CACHE));
@@ -66,7 +96,8 @@ class MemoryBudgetTest {
     @Test
     void oneChargeLargerThanTheBudgetIsGranted() {
         assertThat(budget.account(MemoryUse.LOG).tryCharge(100 * MIB)).isTrue();
-        assertThat(budget.account(MemoryUse.LOG).tryCharge(1)).isFalse();
+        assertThat(budget.account(MemoryUse.LOG).tryCharge(100 * MIB)).isFalse();
+        assertThat(budget.account(MemoryUse.LOG).tryCharge(MIB)).isTrue();
         assertThat(budget.account(MemoryUse.APPLY).tryCharge(100 * MIB)).isTrue();
     }
 
@@ -78,8 +109,8 @@ class MemoryBudgetTest {
         Account first = budget.account(MemoryUse.APPLY);
         Account closed = budget.account(MemoryUse.APPLY);
         first.chargeWhenFree(40 * MIB, () -> granted.add("first"));
-        closed.chargeWhenFree(1, () -> granted.add("closed"));
-        budget.account(MemoryUse.APPLY).chargeWhenFree(1, () -> granted.add("last"));
+        closed.chargeWhenFree(40 * MIB, () -> granted.add("closed"));
+        budget.account(MemoryUse.APPLY).chargeWhenFree(40 * MIB, () -> granted.add("last"));
         closed.close();
         assertThat(granted).isEmpty();
 
@@ -88,7 +119,7 @@ class MemoryBudgetTest {
 
         first.close();
         assertThat(granted).containsExactly("first", "last");
-        assertThat(budget.usedBytes()).isEqualTo(1);
+        assertThat(budget.usedBytes()).isEqualTo(40 * MIB);
     }
 
     @Test
@@ -114,7 +145,7 @@ class MemoryBudgetTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void totalExceedsTheLimitByAtMostOneChargePerUse(long seed) {
+    void totalExceedsTheLimitOnlyByTheLoans(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         MemoryUse[] uses = MemoryUse.values();
         List<Account> accounts = new ArrayList<>();
@@ -131,7 +162,7 @@ class MemoryBudgetTest {
             }
             peak = Math.max(peak, budget.usedBytes());
         }
-        assertThat(peak).isBetween(60 * MIB, (64 + uses.length) * MIB);
+        assertThat(peak).isBetween(60 * MIB, (64 + 3 * 2 + uses.length) * MIB);
     }
 
     @Test

@@ -54,6 +54,11 @@ public final class EntryCacheLimiter {
 
         private @Nullable Account next;
 
+        /** Returns the last charge. Another thread may see an older value. */
+        public final long chargedCacheBytes() {
+            return bytes;
+        }
+
         /** Returns the current size of the evictable entries. */
         protected abstract long cachedBytes();
 

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.log;
 
+import dev.lockstep.raft.spi.FairShare;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 import org.jspecify.annotations.Nullable;
@@ -8,18 +9,18 @@ import org.jspecify.annotations.Nullable;
  * A group's memory for one use. The holder counts the bytes itself and passes the total, which is
  * charged in whole units, so most commands do not write to the budget's shared counters.
  *
- * <p>The budget's rules apply, with two additions that keep stuck groups from stopping a healthy
- * one. Less than one unit is always granted, as part of the group's fixed cost. A group that holds
- * more leaves some memory for those that do not. Thread-safe.
+ * <p>The budget's rules apply, except that less than one unit is always granted, as part of the
+ * group's fixed cost. Thread-safe.
  */
 public final class GroupAccount {
     /** A power of two. */
     public static final long UNIT_BYTES = 4096;
 
-    /**
-     * The headroom is the budget divided by this. It is at most half of what these uses reserve.
-     */
-    private static final int HEADROOM_DIVISOR = 32;
+    /** A batch is at most the budget divided by this: half of what applying reserves. */
+    private static final int BATCH_DIVISOR = 32;
+
+    /** Essential commands may take the host beyond its budget by the budget divided by this. */
+    private static final int HOST_ESSENTIAL_DIVISOR = 16;
 
     /** Essential commands may add the budget divided by this to a group that is at its limit. */
     private static final int ESSENTIAL_DIVISOR = 128;
@@ -53,9 +54,14 @@ public final class GroupAccount {
         return Math.max(0, bytes) & -UNIT_BYTES;
     }
 
-    /** Returns the memory that a group leaves for others once it holds a unit. */
-    public static long headroomBytes(MemoryBudget budget) {
-        return budget.limitBytes() / HEADROOM_DIVISOR;
+    /** Returns the size for a batch or page of entries, if a group holds this much already. */
+    public static long batchLimitBytes(MemoryBudget budget, long heldBytes) {
+        long wanted = budget.limitBytes() / BATCH_DIVISOR;
+        if (budget.usedBytes(MemoryUse.APPLY) == 0) {
+            return wanted; // the reserve allows it, so the other counters need not be read
+        }
+        long more = FairShare.BACKLOG.available(heldBytes, budget.freeBytes(MemoryUse.APPLY));
+        return Math.max(UNIT_BYTES - 1, Math.min(wanted, heldBytes + more));
     }
 
     public long chargedBytes() {
@@ -65,30 +71,20 @@ public final class GroupAccount {
 
     /** Returns whether all groups together hold so much that releases should not be deferred. */
     public boolean isInDemand() {
-        return budget.usedBytes(use) > headroomBytes(budget);
+        return budget.usedBytes(use) > budget.limitBytes() / BATCH_DIVISOR;
     }
 
     /** Returns whether a group that holds {@code heldBytes} may take more. */
     public boolean allows(long heldBytes, long moreBytes) {
         long total = heldBytes + moreBytes;
-        boolean allowed =
-                heldBytes < UNIT_BYTES
-                        ? total < UNIT_BYTES || budget.freeBytes(use) > 0
-                        : total <= limitBytes(total);
+        // The charge can lag behind the holder's count. Only a group without a unit may borrow.
+        long known = heldBytes < UNIT_BYTES ? 0 : Math.max(1, Math.min(heldBytes, chargedBytes()));
+        boolean allowed = total < UNIT_BYTES || budget.fits(use, known, total - known);
         Charge current = charge;
         if (allowed && current != null && current.shortAtBytes != NOT_SHORT) {
             current.shortAtBytes = NOT_SHORT;
         }
         return allowed;
-    }
-
-    /** Returns how much of the wanted total the group may hold. */
-    public long limitBytes(long wantedBytes) {
-        long headroom = headroomBytes(budget);
-        if (budget.usedBytes(use) + wantedBytes <= headroom) {
-            return wantedBytes; // reads one counter instead of all
-        }
-        return Math.min(wantedBytes, Math.max(UNIT_BYTES - 1, budget.freeBytes(use) - headroom));
     }
 
     /** Like {@link #allows}, with a small allowance beyond the limit for keep-alives. */
@@ -100,7 +96,8 @@ public final class GroupAccount {
         long least = Math.min(current.shortAtBytes, heldBytes);
         current.shortAtBytes = least;
         return heldBytes + moreBytes <= least + budget.limitBytes() / ESSENTIAL_DIVISOR
-                && budget.usedBytes() < budget.limitBytes() + 2 * headroomBytes(budget);
+                && budget.usedBytes() - budget.limitBytes()
+                        < budget.limitBytes() / HOST_ESSENTIAL_DIVISOR;
     }
 
     /** Records what the group holds now. Callers on different threads must agree on an order. */
@@ -117,7 +114,24 @@ public final class GroupAccount {
                 current.account = budget.account(use);
             }
             current.bytes = bytes;
-            current.account.set(bytes);
+            if (current.account.bytes() > 0 || !current.account.tryCharge(bytes)) {
+                current.account.set(bytes);
+            }
+        }
+    }
+
+    /**
+     * Like {@link #set}, for bytes that were reserved in another account, which this method takes
+     * over or closes. A loan thus stays a loan, and is not granted to the next group as well.
+     */
+    public synchronized void set(long heldBytes, MemoryBudget.Account reservation) {
+        long bytes = wholeUnits(heldBytes);
+        if (bytes > 0 && chargedBytes() == 0 && reservation.bytes() > 0 && !openCharge().closed) {
+            openCharge().account = reservation;
+            charge(bytes);
+        } else {
+            set(heldBytes);
+            reservation.close();
         }
     }
 

@@ -4,22 +4,15 @@ import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** The limits on log entries in memory that all core loops of a host share. Thread-safe. */
 public final class HostLogMemory {
-    /** The size of a page of entries when memory is short. */
-    public static final int SMALL_PAGE_BYTES = 16 << 10;
-
     /** The cache keeps the budget divided by this, so that entries in flight are not reloaded. */
     private static final int MIN_CACHE_DIVISOR = 64;
 
-    /** The reserve that the groups share for applying, in units of the headroom. */
-    private static final int APPLY_RESERVE_HEADROOMS = 2;
-
-    /** The log memory that followers always get, in units of the headroom. */
-    private static final int FOLLOWER_MINIMUM_HEADROOMS = 2;
+    /** Followers always get the budget divided by this for their logs. */
+    private static final int FOLLOWER_MINIMUM_DIVISOR = 16;
 
     final MemoryBudget budget;
     final List<EntryCacheLimiter> limiters = new CopyOnWriteArrayList<>();
@@ -29,8 +22,6 @@ public final class HostLogMemory {
 
     /** The part of {@link MemoryUse#LOG} that replicas other than leaders hold. */
     private final AtomicLong followerBytes = new AtomicLong();
-
-    private final AtomicInteger replicas = new AtomicInteger();
 
     /**
      * Creates the limits.
@@ -61,24 +52,6 @@ public final class HostLogMemory {
         return budget.usedBytes(MemoryUse.CACHE) + budget.usedBytes(MemoryUse.LOG);
     }
 
-    /** Counts a replica that opens (1) or closes (-1). */
-    public void addReplicas(int count) {
-        replicas.addAndGet(count);
-    }
-
-    /**
-     * Returns how much of {@link MemoryUse#APPLY} a group may take even if none is free. Entries
-     * cannot be taken back from a stuck state machine, so only an equal share of the reserve that
-     * ignores what others hold keeps a healthy group going.
-     */
-    public long guaranteedApplyBytes() {
-        long share =
-                APPLY_RESERVE_HEADROOMS
-                        * GroupAccount.headroomBytes(budget)
-                        / Math.max(1, replicas.get());
-        return Math.max(GroupAccount.UNIT_BYTES - 1, Math.min(share, SMALL_PAGE_BYTES));
-    }
-
     public void addFollowerBytes(long bytes) {
         followerBytes.addAndGet(bytes);
     }
@@ -88,7 +61,6 @@ public final class HostLogMemory {
      * that are full of their own uncommitted entries would wait for each other.
      */
     public boolean followersAreBelowMinimum() {
-        return followerBytes.get()
-                < FOLLOWER_MINIMUM_HEADROOMS * GroupAccount.headroomBytes(budget);
+        return followerBytes.get() < budget.limitBytes() / FOLLOWER_MINIMUM_DIVISOR;
     }
 }

@@ -86,7 +86,7 @@ public final class InboundLimiter {
     /** Returns whether the queue could not double without dropping messages. */
     public boolean isBacklogged() {
         long held = data.bytes();
-        return held >= MIN_BACKLOG_BYTES && !data.fits(2 * held);
+        return held >= MIN_BACKLOG_BYTES && !data.fits(held);
     }
 
     /** Records that a message has left the queue and waits for its group's turn. */

@@ -151,12 +151,10 @@ final class AdmissionControl {
             return refusal(Limit.MEMORY);
         }
         long before = pendingBytes.getAndAdd(weight);
-        long limit = options.hostPendingBytes();
         long allowance = essential ? Allowance.bytes(options) : 0;
         boolean groupIsFull = before > 0 && before + weight - allowance > options.maxPendingBytes();
-        if (groupIsFull
-                || (!essential && before > 0 && pendingBytes.exceedsShare(limit))
-                || pendingBytes.exceedsHardLimit(limit, weight + allowance)) {
+        long hostLimit = options.hostPendingBytes() + allowance;
+        if (groupIsFull || !pendingBytes.fitsHost(hostLimit, essential ? 0 : before, weight)) {
             pendingBytes.add(-weight);
             return refusal(groupIsFull ? Limit.GROUP_PENDING : Limit.HOST_PENDING);
         }

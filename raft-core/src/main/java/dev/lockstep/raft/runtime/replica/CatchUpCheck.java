@@ -56,7 +56,7 @@ public final class CatchUpCheck {
                         new PendingCall<>(new Callbacks(Runnable::run, null), null), this::reached);
         CompletableFuture<Long> unused =
                 ready.future().whenComplete((index, failure) -> retryAfter(failure));
-        group.barrier(ready, new PendingBytes(new LongAdder(), () -> 1));
+        group.barrier(ready, new PendingBytes(new LongAdder()));
     }
 
     private void retryAfter(@Nullable Throwable failure) {

@@ -10,7 +10,6 @@ import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.log.GroupAccount;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
-import dev.lockstep.raft.runtime.log.HostLogMemory;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.spi.EventLoop;
@@ -24,7 +23,7 @@ import org.slf4j.Logger;
 
 /**
  * Reads entries that are no longer cached from the log store, on the read loop. A page shrinks when
- * memory is short, and only an entry larger than the group's guaranteed share waits for memory.
+ * memory is short, and one that the budget refuses is dropped and read again once it fits.
  */
 final class EntryLoader {
     private static final Logger LOG = Loggers.of(EntryLoader.class);
@@ -68,56 +67,36 @@ final class EntryLoader {
         if (!closed) {
             MemoryBudget.Account page = handle.coreLoop().budget().account(MemoryUse.APPLY);
             pages.add(page);
-            boolean unusedGranted = page.tryCharge(smallPageBytes(effect));
-            readLoop.execute(() -> read(effect, termThen, page, false));
+            readLoop.execute(() -> read(effect, termThen, page, pageBytes(effect)));
         }
     }
 
-    private static int smallPageBytes(Effect.Load effect) {
-        return Math.min(effect.maxBytes(), HostLogMemory.SMALL_PAGE_BYTES);
-    }
-
-    private void readWhenFree(Effect.Load effect, long termThen, MemoryBudget.Account page) {
-        page.set(0);
-        page.chargeWhenFree(
-                smallPageBytes(effect),
-                () -> readLoop.execute(() -> read(effect, termThen, page, true)));
+    private int pageBytes(Effect.Load effect) {
+        long limit = GroupAccount.batchLimitBytes(handle.coreLoop().budget(), 0);
+        return (int) Math.min(effect.maxBytes(), limit);
     }
 
     /**
-     * Reads a page. Its first entry can have any size, so the budget is checked again here, where
-     * only one read at a time can exceed it.
-     *
-     * @param large whether an earlier read found that the first entry exceeds the guaranteed share
+     * Reads a page. Its first entry can have any size, so it is charged after the read. Only one
+     * read at a time can exceed the budget in this way.
      */
-    private void read(Effect.Load effect, long termThen, MemoryBudget.Account page, boolean large) {
+    private void read(Effect.Load effect, long termThen, MemoryBudget.Account page, int maxBytes) {
         if (closed) {
             return;
         }
-        MemoryBudget budget = handle.coreLoop().budget();
-        long granted = page.bytes();
-        long free = budget.freeBytes(MemoryUse.APPLY) + granted;
-        boolean exhausted = free <= 0 || granted == 0;
-        if (exhausted && large) {
-            readWhenFree(effect, termThen, page);
-            return;
-        }
-        long headroom = GroupAccount.headroomBytes(budget);
-        long share = Math.min((free - headroom) / 2, headroom);
-        long limit =
-                exhausted
-                        ? handle.coreLoop().logMemory().guaranteedApplyBytes()
-                        : Math.max(granted, share);
-        int maxBytes = (int) Math.min(effect.maxBytes(), limit);
-        page.set(maxBytes);
         try {
             List<Entry> entries = store.read(group, effect.from(), maxBytes);
-            long bytes = entries.stream().mapToLong(Entry::weightBytes).sum();
-            if (exhausted && bytes > limit) {
-                readWhenFree(effect, termThen, page); // drops the entry, and reads it again later
-                return;
+            long bytes =
+                    GroupAccount.wholeUnits(entries.stream().mapToLong(Entry::weightBytes).sum());
+            if (bytes > page.bytes()) {
+                page.set(0);
+                if (!page.tryCharge(bytes)) {
+                    page.chargeWhenFree(
+                            bytes,
+                            () -> readLoop.execute(() -> read(effect, termThen, page, maxBytes)));
+                    return;
+                }
             }
-            page.set(bytes);
             finish(page, () -> replica.step(new Event.Loaded(effect.from(), entries)));
         } catch (Throwable e) {
             finish(page, () -> notLoaded(effect, termThen, e));
@@ -130,10 +109,11 @@ final class EntryLoader {
     private void finish(MemoryBudget.Account page, Runnable outcome) {
         replica.post(
                 () -> {
-                    try (page) {
+                    try {
                         pages.remove(page);
                         outcome.run();
-                        replica.chargeEntries();
+                    } finally {
+                        replica.memory().dispatched(page);
                     }
                 });
     }

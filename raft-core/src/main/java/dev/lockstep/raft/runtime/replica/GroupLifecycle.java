@@ -48,7 +48,7 @@ public final class GroupLifecycle {
     /** Requests waiting for the replica to open; null afterwards. Confined to the core loop. */
     private @Nullable Set<Request> queued = new LinkedHashSet<>();
 
-    private @Nullable Replica replica;
+    private volatile @Nullable Replica replica;
 
     /** A request to the replica. It is its own task, so that submitting it takes one object. */
     abstract class Request extends GroupTurn.Task {
@@ -193,7 +193,7 @@ public final class GroupLifecycle {
                 });
     }
 
-    /** Returns the replica, or null unless it is open. Called on the core loop. */
+    /** Returns the replica, or null unless it is open. Other threads may only read its charges. */
     @Nullable Replica openReplica() {
         return replica;
     }

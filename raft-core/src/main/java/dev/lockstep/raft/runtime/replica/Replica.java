@@ -698,6 +698,10 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         memory.chargeEntries();
     }
 
+    ReplicaMemory memory() {
+        return memory;
+    }
+
     /** Settles the memory accounts. Called after {@link #drain}, even if that failed. */
     void endTurn() {
         memory.endOfTurn();

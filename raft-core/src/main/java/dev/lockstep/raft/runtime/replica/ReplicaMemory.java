@@ -4,7 +4,6 @@ import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
 import dev.lockstep.raft.runtime.log.GroupAccount;
-import dev.lockstep.raft.runtime.log.HostLogMemory;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 import java.util.Collections;
@@ -36,7 +35,6 @@ final class ReplicaMemory extends EntryCacheLimiter.Account {
         this.turn = turn;
         this.pinned = new GroupAccount(loop.budget(), MemoryUse.LOG);
         this.applying = new GroupAccount(loop.budget(), MemoryUse.APPLY);
-        loop.logMemory().addReplicas(1);
     }
 
     /** Returns the account of the entries that cannot be evicted. */
@@ -66,14 +64,10 @@ final class ReplicaMemory extends EntryCacheLimiter.Account {
 
     /**
      * Tells the core how much it may dispatch. A stuck state machine keeps its entries, so one
-     * group never gets more than the headroom, or a single larger entry. It always gets its
-     * guaranteed share.
+     * group never gets more than a batch, or a single larger entry.
      */
     void beforeDrain() {
-        long limit = applying.limitBytes(GroupAccount.headroomBytes(loop.budget()));
-        if (limit < HostLogMemory.SMALL_PAGE_BYTES) {
-            limit = Math.max(limit, loop.logMemory().guaranteedApplyBytes());
-        }
+        long limit = GroupAccount.batchLimitBytes(loop.budget(), applying.chargedBytes());
         core.limitApplyingBytes(nextEntry == null ? limit : Math.max(limit, nextEntry.bytes()));
     }
 
@@ -105,9 +99,23 @@ final class ReplicaMemory extends EntryCacheLimiter.Account {
         }
     }
 
+    /** Replaces a reservation with the charge for the entries that are being applied. */
+    void dispatched(MemoryBudget.Account reservation) {
+        applying.set(core.applyingBytes(), reservation);
+    }
+
+    /** Returns the charge for the entries that are being applied. Thread-safe. */
+    long applyingBytes() {
+        return applying.chargedBytes();
+    }
+
     /** Updates the charges for the entries that cannot be evicted or are being applied. */
     void chargeEntries() {
         pinned.set(core.pinnedBytes());
+        if (nextEntry != null && core.applyingBytes() > 0) {
+            dispatched(nextEntry);
+            nextEntry = null;
+        }
         applying.set(core.applyingBytes());
         countAsFollower(core.role() == Role.LEADER ? 0 : pinned.chargedBytes());
     }
@@ -120,9 +128,6 @@ final class ReplicaMemory extends EntryCacheLimiter.Account {
     }
 
     void close() {
-        if (!closed) {
-            loop.logMemory().addReplicas(-1);
-        }
         closed = true;
         if (nextEntry != null) {
             nextEntry.close();

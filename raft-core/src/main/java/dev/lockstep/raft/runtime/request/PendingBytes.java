@@ -1,9 +1,9 @@
 package dev.lockstep.raft.runtime.request;
 
 import dev.lockstep.raft.runtime.log.GroupAccount;
+import dev.lockstep.raft.spi.FairShare;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +14,9 @@ public final class PendingBytes {
     /** The heap that a request's futures and tasks need beyond its weight. */
     private static final long EXTRA_HEAP_BYTES = 320;
 
+    /** The host's limit divided by this is kept for groups that have nothing pending. */
+    private static final int FIRST_REQUESTS_DIVISOR = 16;
+
     private static final int WEIGHT_BITS = 40;
 
     private static final AtomicLongFieldUpdater<PendingBytes> OWN =
@@ -23,25 +26,22 @@ public final class PendingBytes {
     private volatile long own;
 
     private final LongAdder host;
-    private final IntSupplier groups;
     private final @Nullable GroupAccount account;
 
     /**
      * Creates the counter for one group.
      *
      * @param host the total weight over all groups
-     * @param groups supplies the number of open groups
      * @param account is charged for the requests, unless it is null
      */
-    public PendingBytes(LongAdder host, IntSupplier groups, @Nullable GroupAccount account) {
+    public PendingBytes(LongAdder host, @Nullable GroupAccount account) {
         this.host = host;
-        this.groups = groups;
         this.account = account;
     }
 
     /** Creates a counter that is not charged to the budget. */
-    public PendingBytes(LongAdder host, IntSupplier groups) {
-        this(host, groups, null);
+    public PendingBytes(LongAdder host) {
+        this(host, null);
     }
 
     /** Adds one request by its weight, or removes one by the negated weight. */
@@ -93,24 +93,24 @@ public final class PendingBytes {
     }
 
     /**
-     * Returns whether the host exceeds its limit and this group exceeds its even share. The backlog
-     * of one stuck state machine therefore cannot block other groups.
+     * Returns whether the host's configured limit has space for a request that was just added. The
+     * groups share twice the limit, so that one alone can reach it. As in the budget, a part is
+     * kept for the first request of each group, and below the limit that request may have any size.
      *
-     * @param limit the host's limit
+     * @param heldBytes the weight of the group's earlier requests
      */
-    public boolean exceedsShare(long limit) {
-        return get() > limit / Math.max(1, groups.getAsInt()) && host.sum() > limit;
+    public boolean fitsHost(long limitBytes, long heldBytes, long bytes) {
+        long earlier = host.sum() - bytes;
+        long free = 2 * limitBytes - earlier;
+        return heldBytes == 0
+                ? earlier < limitBytes || FairShare.BACKLOG.allows(0, bytes, free)
+                : FairShare.BACKLOG.allows(
+                        heldBytes, bytes, free - limitBytes / FIRST_REQUESTS_DIVISOR);
     }
 
-    /**
-     * Returns whether the host exceeds twice its limit, which applies even to a group with nothing
-     * pending.
-     *
-     * @param limit the host's limit
-     * @param bytes the size of the new request, which has already been added
-     */
-    public boolean exceedsHardLimit(long limit, long bytes) {
-        return host.sum() - bytes > 2 * limit;
+    /** Returns the group's charge to the budget. */
+    public long chargedBytes() {
+        return account == null ? 0 : account.chargedBytes();
     }
 
     /** Releases the charge of a closed group, whose state machine may never run its queries. */

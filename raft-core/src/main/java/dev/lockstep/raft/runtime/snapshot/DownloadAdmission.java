@@ -85,7 +85,7 @@ public final class DownloadAdmission {
                 long wanted =
                         Math.min(SnapshotEvent.WindowLimited.MAX_BYTES, id.bytes())
                                 - windowBytes(held);
-                held.window.charge(Math.max(0, Math.min(wanted, held.window.availableBytes() / 2)));
+                held.window.charge(Math.max(0, Math.min(wanted, held.window.availableBytes())));
             }
             step(new SnapshotEvent.WindowLimited(windowBytes(held)));
         }

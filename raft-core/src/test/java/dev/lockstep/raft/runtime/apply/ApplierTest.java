@@ -193,8 +193,7 @@ class ApplierTest {
         ClientFuture<Stamped> answer =
                 new ClientFuture<>(new PendingCall<>(HERE, null), Stamped::new);
         Payload asked = Payload.of(question);
-        applier.query(
-                new PendingRead(asked, 0, 0, answer, new PendingBytes(new LongAdder(), () -> 1)));
+        applier.query(new PendingRead(asked, 0, 0, answer, new PendingBytes(new LongAdder())));
         return answer.future();
     }
 
@@ -277,11 +276,7 @@ class ApplierTest {
                     new ClientFuture<>(new PendingCall<>(HERE, null), Stamped::new);
             PendingRead read =
                     new PendingRead(
-                            Payload.of("?"),
-                            0,
-                            0,
-                            answer,
-                            new PendingBytes(new LongAdder(), () -> 1));
+                            Payload.of("?"), 0, 0, answer, new PendingBytes(new LongAdder()));
             read.confirmed(new LeaseCheck(lease, clock, () -> again.add("asked at " + at)));
             applier.query(read);
             now[0] = at;
@@ -294,7 +289,7 @@ class ApplierTest {
     @Test
     void expiredReadIsSkippedAndCountedUntilDequeued() {
         long weight = Entry.OVERHEAD_BYTES + 1;
-        PendingBytes pending = new PendingBytes(new LongAdder(), () -> 1);
+        PendingBytes pending = new PendingBytes(new LongAdder());
         pending.add(2 * weight);
         ClientFuture<Stamped> late =
                 new ClientFuture<>(new PendingCall<>(HERE, null), Stamped::new);
@@ -316,7 +311,7 @@ class ApplierTest {
 
     @Test
     void finishedReadNeverReachesTheStateMachine() {
-        PendingBytes pending = new PendingBytes(new LongAdder(), () -> 1);
+        PendingBytes pending = new PendingBytes(new LongAdder());
         pending.add(Entry.OVERHEAD_BYTES + 1);
         PendingRead ended =
                 new PendingRead(
@@ -471,7 +466,7 @@ class ApplierTest {
 
     @Test
     void queryWithAnUnprintableExceptionFailsAndReleasesItsBytes() {
-        PendingBytes pending = new PendingBytes(new LongAdder(), () -> 1);
+        PendingBytes pending = new PendingBytes(new LongAdder());
         ClientFuture<Stamped> answer =
                 new ClientFuture<>(new PendingCall<>(HERE, null), Stamped::new);
         PendingRead bad = new PendingRead(Payload.of("worse"), 0, 0, answer, pending);

@@ -32,9 +32,26 @@ class GroupAccountTest {
 
     @Test
     void smallCommandFitsWhenNothingIsFree() {
-        open().set(budget.limitBytes());
+        budget.account(MemoryUse.REQUESTS).charge(budget.limitBytes());
         assertThat(open().allows(0, 1024)).isTrue();
-        assertThat(open().allows(0, 8192)).isFalse();
+        assertThat(open().allows(0, 8192)).isTrue();
+        assertThat(open().allows(8192, 1)).isFalse();
+        assertThat(open().allows(0, 1 << 20)).isFalse();
+    }
+
+    @Test
+    void loanOfAReservationIsNotGrantedTwice() {
+        MemoryBudget.Account reservation = budget.account(MemoryUse.REQUESTS);
+        assertThat(reservation.tryCharge(16 << 20)).isTrue();
+        GroupAccount account = open();
+
+        account.set(16 << 20, reservation);
+
+        assertThat(budget.usedBytes()).isEqualTo(16 << 20);
+        assertThat(open().allows(0, 16 << 20)).isFalse();
+        assertThat(open().allows(0, 8 << 20)).isTrue();
+        account.set(0);
+        assertThat(open().allows(0, 16 << 20)).isTrue();
     }
 
     @Test

@@ -22,7 +22,7 @@ class AdmissionControlTest {
     private static final long MILLI = 1_000_000;
 
     private long nowNanos;
-    private final PendingBytes pendingBytes = new PendingBytes(new LongAdder(), () -> 1);
+    private final PendingBytes pendingBytes = new PendingBytes(new LongAdder());
     private final DrainRate drainRate =
             new DrainRate(Duration.ofMillis(100), Duration.ofMillis(7), Duration.ofSeconds(10));
     private final GroupView view = new GroupView();

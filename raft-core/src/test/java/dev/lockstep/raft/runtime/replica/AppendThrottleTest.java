@@ -71,6 +71,7 @@ class AppendThrottleTest {
         var throttle = new AppendThrottle(core, new ReplicaMemory(core, loop, turn));
         MemoryBudget.Account others = loop.budget().account(MemoryUse.LOG);
         others.charge(loop.budget().limitBytes());
+        while (loop.budget().account(MemoryUse.LOG).tryCharge(64 << 10)) {} // empties the pool
         loop.logMemory().addFollowerBytes(loop.budget().limitBytes());
         var entry = new Entry(1, 1, EntryKind.COMMAND, 0, Payload.wrap(new byte[64 << 10]));
         List<Event> events = new ArrayList<>();

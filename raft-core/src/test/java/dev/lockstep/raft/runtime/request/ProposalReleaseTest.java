@@ -10,7 +10,7 @@ class ProposalReleaseTest {
     @Test
     void rangeIsReleasedOnceAndLeavesTheOthers() {
         LongAdder host = new LongAdder();
-        PendingBytes pending = new PendingBytes(host, () -> 1);
+        PendingBytes pending = new PendingBytes(host);
         Proposal[] batch = new Proposal[5];
         for (int i = 1; i < batch.length; i++) {
             batch[i] = new Proposal(i, Payload.wrap(new byte[i]), null, Long.MAX_VALUE);

@@ -26,7 +26,7 @@ class ProposalsTest {
     private static final ReplicaId OTHER = replica("n3");
     private static final long REPLY_TIMEOUT = 40;
 
-    private final PendingBytes pendingBytes = new PendingBytes(new LongAdder(), () -> 1);
+    private final PendingBytes pendingBytes = new PendingBytes(new LongAdder());
     private long lastAttempt = 1_000;
     private final Proposals proposals =
             new Proposals(

@@ -38,7 +38,7 @@ class ReadsTest {
                 deadlineNanos,
                 new ClientFuture<>(
                         new PendingCall<>(new Callbacks(Runnable::run, null), null), Stamped::new),
-                new PendingBytes(new LongAdder(), () -> 1));
+                new PendingBytes(new LongAdder()));
     }
 
     /** Sends the single pending request and returns its id. */

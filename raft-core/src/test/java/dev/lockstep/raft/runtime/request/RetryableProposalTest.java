@@ -31,7 +31,7 @@ class RetryableProposalTest {
 
     private static final long PAUSE = Duration.ofMillis(25).toNanos();
 
-    private final PendingBytes pendingBytes = new PendingBytes(new LongAdder(), () -> 1);
+    private final PendingBytes pendingBytes = new PendingBytes(new LongAdder());
     private long lastAttempt = 1;
     private final Proposals proposals =
             new Proposals(

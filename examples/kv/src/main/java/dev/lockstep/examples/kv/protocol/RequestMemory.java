@@ -42,7 +42,7 @@ public final class RequestMemory {
 
     /** Returns whether clients should wait for their replies before more is read from them. */
     public boolean isShort() {
-        return !requests.fits(2 * requests.bytes());
+        return !requests.fits(requests.bytes());
     }
 
     /** Returns the memory of all requests. */
