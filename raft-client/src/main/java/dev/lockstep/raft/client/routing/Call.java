@@ -23,11 +23,12 @@ final class Call {
     private static final int OVERHEAD_BYTES = 256;
     private static final long MIN_BACKOFF_NANOS = 4_000_000;
     private static final int MAX_DOUBLINGS = 6;
+    private static final long MAX_BACKOFF_NANOS = MIN_BACKOFF_NANOS << MAX_DOUBLINGS;
 
     final Request.ToGroup request;
     final Consumer<Response> completion;
     final GroupHistory.@Nullable Pin pin;
-    final long startNanos = System.nanoTime();
+    final long startNanos;
 
     /** The position among the group's calls. */
     long order;
@@ -40,6 +41,11 @@ final class Call {
 
     /** The session command that was sent before this one; see {@link ProposalOrder}. */
     @Nullable Call predecessor;
+
+    /** When the latest attempt was sent, and how many were then in its {@link CallWindow}. */
+    long sentNanos;
+
+    int depth;
 
     long requestId;
     int failures;
@@ -56,6 +62,15 @@ final class Call {
     }
 
     Call(Request.ToGroup request, GroupHistory.@Nullable Pin pin, Consumer<Response> completion) {
+        this(request, pin, completion, System.nanoTime());
+    }
+
+    Call(
+            Request.ToGroup request,
+            GroupHistory.@Nullable Pin pin,
+            Consumer<Response> completion,
+            long startNanos) {
+        this.startNanos = startNanos;
         this.pin = pin;
         this.request = request;
         this.completion = completion;
@@ -96,6 +111,31 @@ final class Call {
         return request instanceof Request.NextEvents || request instanceof Request.Read;
     }
 
+    /** Returns whether a {@link CallWindow} applies. Sessions must survive overload. */
+    boolean isWindowed() {
+        return !(isUrgent()
+                || awaitsEvents()
+                || request instanceof Request.KeepAlive
+                || request instanceof Request.CloseSession);
+    }
+
+    /** Returns whether the call certainly has had no effect so far. */
+    boolean canBeRejected() {
+        return !mayHaveRun || isReadOnly();
+    }
+
+    /**
+     * Returns whether the caller gets a host's rejection, as it would on a member. A retry before
+     * the host's hint would add to the overload. Shorter hints come from limits on the calls in
+     * flight, which the next responses free.
+     */
+    boolean isRejectedForLong() {
+        return isWindowed()
+                && canBeRejected()
+                && lastFailure instanceof Overloaded overloaded
+                && overloaded.retryAfter().toNanos() > MAX_BACKOFF_NANOS;
+    }
+
     /** Returns the pause before the next attempt: exponential, with jitter. */
     long backoffNanos() {
         long nanos = MIN_BACKOFF_NANOS << Math.min(failures, MAX_DOUBLINGS);
@@ -103,9 +143,7 @@ final class Call {
             nanos =
                     Math.max(
                             MIN_BACKOFF_NANOS,
-                            Math.min(
-                                    overloaded.retryAfter().toNanos(),
-                                    MIN_BACKOFF_NANOS << MAX_DOUBLINGS));
+                            Math.min(overloaded.retryAfter().toNanos(), MAX_BACKOFF_NANOS));
         }
         return nanos + ThreadLocalRandom.current().nextLong(nanos / 2);
     }

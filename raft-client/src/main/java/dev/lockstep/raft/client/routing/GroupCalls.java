@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends one group's calls, and retries them until their deadline. Runs on the event loop. */
 final class GroupCalls implements Router.Listener {
-    private static final int WINDOW_REQUESTS = 2048;
     private static final long WINDOW_BYTES = ClientRuntime.MAX_PENDING_BYTES / 8;
 
     /** How long proposals on a host that has lost contact may hold up later ones. */
@@ -41,8 +40,15 @@ final class GroupCalls implements Router.Listener {
 
     private final Set<Call> awaitingEvents = new LinkedHashSet<>();
 
-    /** The calls, other than proposals, that are ready to be sent. */
+    /** The calls, other than proposals, that wait for {@link #readWindow}. */
     private final Set<Call> waiting = new LinkedHashSet<>();
+
+    /** The calls that are ready to be sent, and are neither urgent nor subject to a window. */
+    private final Set<Call> waitingExempt = new LinkedHashSet<>();
+
+    // A host queues commands and reads separately, so their response times are unrelated.
+    private final CallWindow commandWindow;
+    private final CallWindow readWindow;
 
     /** The unfinished urgent calls, oldest first. No window or order applies to them. */
     private final Set<Call> urgent = new LinkedHashSet<>();
@@ -52,7 +58,6 @@ final class GroupCalls implements Router.Listener {
     private long lastUrgentEpoch;
 
     private long lastOrder;
-    private int inFlight;
     private long inFlightBytes;
     private long strandedMillis;
     private long missingMillis;
@@ -62,6 +67,8 @@ final class GroupCalls implements Router.Listener {
         this.group = group;
         this.client = client;
         history = client.history(group);
+        commandWindow = new CallWindow(client.settings().timeout());
+        readWindow = new CallWindow(client.settings().timeout());
         urgentRoute = new UrgentRoute(client);
         router = new Router(group, client, this);
         outage = new OutageWarning(group, router::diagnosis);
@@ -86,11 +93,11 @@ final class GroupCalls implements Router.Listener {
         (call.awaitsEvents() ? awaitingEvents : timed).add(call);
         if (call.isUrgent()) {
             urgent.add(call);
-            waitingUrgent.add(call);
-        } else if (call.isProposal()) {
+        }
+        if (call.isOrdered()) {
             proposals.add(call);
         } else {
-            waiting.add(call);
+            queueOf(call).add(call);
         }
         if (lastOrder == 1) {
             router.tick(0);
@@ -98,30 +105,63 @@ final class GroupCalls implements Router.Listener {
         sendWaiting();
     }
 
+    /** Returns where a call that has no order waits to be sent. */
+    private Set<Call> queueOf(Call call) {
+        if (call.isUrgent()) {
+            return waitingUrgent;
+        }
+        return call.isWindowed() ? waiting : waitingExempt;
+    }
+
+    private CallWindow windowOf(Call call) {
+        return call.isProposal() ? commandWindow : readWindow;
+    }
+
     private void sendWaiting() {
         Connection target = router.target();
-        while (target != null && !waitingUrgent.isEmpty()) {
+        if (target == null) {
+            return;
+        }
+        while (!waitingUrgent.isEmpty()) {
             Call call = waitingUrgent.iterator().next();
             waitingUrgent.remove(call);
             sendChecked(call, urgentRoute.connectionTo(target));
         }
-        while (target != null
-                && target.isWritable()
-                && inFlight < WINDOW_REQUESTS
-                && inFlightBytes < WINDOW_BYTES) {
-            Call proposal = proposals.next(target);
-            if (proposal == null && waiting.isEmpty()) {
-                return;
-            }
-            if (proposal != null) {
-                sendChecked(proposal, target);
-            }
-            if (!waiting.isEmpty()) {
-                Call call = waiting.iterator().next();
-                waiting.remove(call);
-                sendChecked(call, target);
-            }
+        while (target.isWritable() && !waitingExempt.isEmpty()) {
+            Call call = waitingExempt.iterator().next();
+            waitingExempt.remove(call);
+            sendChecked(call, target);
         }
+        boolean advanced = true;
+        while (advanced) {
+            advanced = sendOrReject(proposals.first(), target);
+            advanced |= sendOrReject(waiting.isEmpty() ? null : waiting.iterator().next(), target);
+        }
+    }
+
+    /** Returns whether the first call of a queue has left it. */
+    private boolean sendOrReject(@Nullable Call call, Connection target) {
+        if (call == null) {
+            return false;
+        }
+        long now = System.nanoTime();
+        CallWindow window = windowOf(call);
+        boolean held =
+                !target.isWritable() || inFlightBytes >= WINDOW_BYTES || !window.fits(call, now);
+        if (window.hasWaitedTooLong(call, held, now)) {
+            window.rejected(now);
+            fail(
+                    call,
+                    call.lastFailure instanceof Overloaded byHost
+                            ? byHost
+                            : window.rejection(group));
+            return true;
+        }
+        if (held || !(call.isProposal() ? proposals.next(target) != null : waiting.remove(call))) {
+            return false;
+        }
+        sendChecked(call, target);
+        return true;
     }
 
     private void sendChecked(Call call, Connection target) {
@@ -170,8 +210,10 @@ final class GroupCalls implements Router.Listener {
 
     private void send(Call call, Request request, Connection connection) {
         if (!call.awaitsEvents()) {
-            inFlight++;
             inFlightBytes += request.dataBytes();
+        }
+        if (call.isWindowed()) {
+            windowOf(call).sent(call, System.nanoTime());
         }
         history.beforeSend(call, connection);
         call.connection = connection;
@@ -187,6 +229,7 @@ final class GroupCalls implements Router.Listener {
                                 if (call.isOrdered()) {
                                     proposals.succeeded(call);
                                 }
+                                measure(call);
                                 history.received(call, response);
                                 finish(call, response);
                             }
@@ -194,11 +237,19 @@ final class GroupCalls implements Router.Listener {
                         });
     }
 
+    private void measure(Call call) {
+        if (call.isWindowed()) {
+            windowOf(call).measure(call, System.nanoTime());
+        }
+    }
+
     private void attemptEnded(Call call) {
         call.connection = null;
         if (!call.awaitsEvents()) {
-            inFlight--;
             inFlightBytes -= call.request.dataBytes();
+        }
+        if (call.isWindowed()) {
+            windowOf(call).attemptEnded();
         }
         if (call.isOrdered()) {
             proposals.attemptEnded();
@@ -232,6 +283,12 @@ final class GroupCalls implements Router.Listener {
         }
         if (!retry) {
             fail(call, cause);
+        } else if (call.isRejectedForLong()) {
+            windowOf(call).rejected(System.nanoTime());
+            if (call.isOrdered()) {
+                proposals.endEpoch(0);
+            }
+            fail(call, cause);
         } else if (call.isOrdered()) {
             proposals.retry(call);
             client.ticker().speedUp();
@@ -241,7 +298,7 @@ final class GroupCalls implements Router.Listener {
                             call.backoffNanos(),
                             () -> {
                                 if (!call.done) {
-                                    (call.isUrgent() ? waitingUrgent : waiting).add(call);
+                                    queueOf(call).add(call);
                                     sendWaiting();
                                 }
                             });
@@ -282,7 +339,7 @@ final class GroupCalls implements Router.Listener {
     void fail(Call call, RaftException cause) {
         if (!call.done) {
             withdraw(call);
-            waiting.remove(call);
+            queueOf(call).remove(call);
             proposals.remove(call);
             finish(call, new Response.Failure(call.outcome(cause)));
         }
@@ -293,7 +350,6 @@ final class GroupCalls implements Router.Listener {
         (call.awaitsEvents() ? awaitingEvents : timed).remove(call);
         if (call.isUrgent()) {
             urgent.remove(call);
-            waitingUrgent.remove(call);
         }
         call.completion.accept(response);
     }
@@ -304,6 +360,8 @@ final class GroupCalls implements Router.Listener {
 
     @Override
     public void targetChanged() {
+        commandWindow.hostChanged();
+        readWindow.hostChanged();
         for (Call call : all()) {
             if (call.connection != null
                     && !call.connection.equals(router.target())
@@ -336,10 +394,10 @@ final class GroupCalls implements Router.Listener {
         timed.stream()
                 .takeWhile(call -> call.startNanos - expiredNanos <= 0)
                 .toList()
-                .forEach(call -> fail(call, timeout(call)));
+                .forEach(this::expire);
         // Those in flight are among the oldest. Any other is checked before it is sent.
         timed.stream()
-                .limit(WINDOW_REQUESTS)
+                .limit(2 * CallWindow.MAX_CALLS)
                 .filter(Call::isAbandoned)
                 .toList()
                 .forEach(call -> fail(call, abandoned()));
@@ -353,6 +411,13 @@ final class GroupCalls implements Router.Listener {
         recallDiverted(elapsedMillis);
         expireIfGroupIsMissing(elapsedMillis);
         sendWaiting();
+    }
+
+    private void expire(Call call) {
+        if (call.connection != null) {
+            measure(call);
+        }
+        fail(call, timeout(call));
     }
 
     private boolean hasLateUrgentCall() {
@@ -450,7 +515,7 @@ final class GroupCalls implements Router.Listener {
             proposals.retry(call);
             client.ticker().speedUp();
         } else {
-            waiting.add(call);
+            queueOf(call).add(call);
         }
     }
 }

@@ -55,10 +55,23 @@ final class ProposalOrder {
     /** Queues a proposal that certainly had no effect, or that its session deduplicates. */
     void retry(Call call) {
         waiting.add(call);
+        endEpoch(call.backoffNanos());
+    }
+
+    /**
+     * Pauses until the proposals in flight have ended. Any rejection needs this: the host rejects
+     * the rest of the epoch, and the leader returns whatever follows a rejected session command.
+     */
+    void endEpoch(long backoffNanos) {
         if (!retrying) {
             retrying = true;
-            resumeNanos = System.nanoTime() + call.backoffNanos();
+            resumeNanos = System.nanoTime() + backoffNanos;
         }
+    }
+
+    /** Returns the oldest proposal that waits to be sent, if any. */
+    @Nullable Call first() {
+        return waiting.isEmpty() ? null : waiting.first();
     }
 
     /** Removes and returns the next proposal, or null if none may be sent to the target now. */

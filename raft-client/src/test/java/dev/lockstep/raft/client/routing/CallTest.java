@@ -6,11 +6,14 @@ import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class CallTest {
+    private static final Overloaded LONG = new Overloaded("too slow", Duration.ofSeconds(1));
+
     private final Call command = overloaded(new Request.Propose("g", 0, Payload.EMPTY));
 
     private static Call overloaded(Request.ToGroup request) {
@@ -28,6 +31,23 @@ class CallTest {
     void overloadedCommandIsNotRetriedInTheLastQuarterOfItsTimeout() {
         assertThat(isTooLateAfter(command, 7500)).isFalse();
         assertThat(isTooLateAfter(command, 7501)).isTrue();
+    }
+
+    @Test
+    void onlyARejectionWithALongHintIsPassedOn() {
+        assertThat(command.isRejectedForLong()).isFalse();
+        command.lastFailure = LONG;
+        assertThat(command.isRejectedForLong()).isTrue();
+        command.mayHaveRun = true;
+        assertThat(command.isRejectedForLong()).isFalse();
+    }
+
+    @Test
+    void keepAliveNeitherWaitsForOtherCallsNorGivesUp() {
+        Call keepAlive = overloaded(new Request.KeepAlive("g", new SessionId(1, 1), 1));
+        keepAlive.lastFailure = LONG;
+        assertThat(keepAlive.isWindowed()).isFalse();
+        assertThat(keepAlive.isRejectedForLong()).isFalse();
     }
 
     @Test
