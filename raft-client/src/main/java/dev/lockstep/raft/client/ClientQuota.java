@@ -1,6 +1,7 @@
 package dev.lockstep.raft.client;
 
 import dev.lockstep.raft.client.wire.Request;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.SessionId;
@@ -25,6 +26,7 @@ final class ClientQuota {
 
     private static final Duration RETRY_AFTER = Duration.ofMillis(10);
 
+    private final String client;
     private final Limits limits;
     private final Map<SessionKey, Long> sessionDeadlines = new HashMap<>();
     private int connections;
@@ -33,9 +35,15 @@ final class ClientQuota {
     private int subscriptions;
     private long requestBytes;
     private long unsentBytes;
+    private long unsentPageBytes;
 
-    ClientQuota(Limits limits) {
+    ClientQuota(String client, Limits limits) {
+        this.client = client;
         this.limits = limits;
+    }
+
+    String client() {
+        return client;
     }
 
     boolean tryConnect() {
@@ -51,46 +59,54 @@ final class ClientQuota {
     }
 
     /**
-     * Counts a request until {@link #release}, or throws {@link NotDone}.
+     * Counts a call until {@link #release}, or throws {@link NotDone}.
      *
      * @param reserved whether it may exceed the limits on requests in flight
      */
     void acquire(Request request, boolean reserved) {
-        if (request.dataBytes() > limits.requestBytes) {
-            throw new NotDone(
-                    NotDone.Reason.TOO_LARGE,
-                    "the request exceeds maxRequestBytes; nothing was done");
-        }
+        checkSize(request);
         if (!reserved && requestBytes > 0 && requestBytes + request.dataBytes() > limits.bytes) {
             throw overloaded("maxBytesPerClient");
         }
-        if (request instanceof Request.NextEvents) {
-            if (subscriptions >= limits.subscriptions) {
-                // Not retryable: a subscription has no deadline, so it would stall without an
-                // error.
-                throw new NotDone(
-                        NotDone.Reason.REFUSED,
-                        "this client has reached maxSubscriptionsPerClient ("
-                                + limits.subscriptions
-                                + "); close some subscriptions or raise the limit");
-            }
-            subscriptions++;
-        } else {
-            if (!reserved && requests >= limits.requests) {
-                throw overloaded("maxRequestsPerClient");
-            }
-            requests++;
+        if (!reserved && requests >= limits.requests) {
+            throw overloaded("maxRequestsPerClient");
         }
+        requests++;
         requestBytes += request.dataBytes();
     }
 
     void release(Request request) {
         requestBytes -= request.dataBytes();
-        if (request instanceof Request.NextEvents) {
-            subscriptions--;
-        } else {
-            requests--;
+        requests--;
+    }
+
+    private void checkSize(Request request) {
+        if (request.dataBytes() > limits.requestBytes) {
+            throw new NotDone(
+                    NotDone.Reason.TOO_LARGE,
+                    "the request exceeds maxRequestBytes; nothing was done");
         }
+    }
+
+    /** Throws {@link NotDone} unless the client may have another subscription. */
+    void checkSubscription(Request.NextEvents request) {
+        checkSize(request);
+        if (subscriptions >= limits.subscriptions) {
+            // Not retryable: a subscription has no deadline, so it would stall without an error.
+            throw new NotDone(
+                    NotDone.Reason.REFUSED,
+                    "this client has reached maxSubscriptionsPerClient ("
+                            + limits.subscriptions
+                            + "); close some subscriptions or raise the limit");
+        }
+    }
+
+    void subscriptionsChanged(int delta) {
+        subscriptions += delta;
+    }
+
+    void unsentPagesChanged(int deltaBytes) {
+        unsentPageBytes += deltaBytes;
     }
 
     void unsentChanged(int deltaBytes) {
@@ -131,6 +147,20 @@ final class ClientQuota {
 
     void expireSessions(long nowNanos) {
         sessionDeadlines.values().removeIf(deadline -> nowNanos - deadline > 0);
+    }
+
+    ClientUsage.Client usage(long subscriptionBytes) {
+        return new ClientUsage.Client(
+                LogText.escape(client),
+                (long) requests * ConnectionMemory.REQUEST_OVERHEAD_BYTES
+                        + requestBytes
+                        + unsentBytes
+                        + unsentPageBytes
+                        + subscriptionBytes,
+                requests,
+                (long) sessionDeadlines.size() + openingSessions,
+                subscriptions,
+                subscriptionBytes);
     }
 
     boolean isUnused() {

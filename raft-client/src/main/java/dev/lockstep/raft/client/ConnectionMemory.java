@@ -16,7 +16,10 @@ import java.util.Map;
  */
 final class ConnectionMemory {
     /** The decoded request, its future's stages and its map entry. */
-    private static final int REQUEST_OVERHEAD_BYTES = 384;
+    static final int REQUEST_OVERHEAD_BYTES = 384;
+
+    /** No further page of events is encoded while this much is unsent: one write to the socket. */
+    static final int PAGE_WINDOW_BYTES = 64 << 10;
 
     /** A connection may always have this much in flight per group: a few small requests. */
     private static final int GUARANTEED_BYTES = 2 << 10;
@@ -28,12 +31,17 @@ final class ConnectionMemory {
 
     private final MemoryBudget budget;
     private final ResultAccount results;
+
+    /** Apart from the results, so that neither events nor calls can starve the other. */
+    private final MemoryBudget.Account pages;
+
     private final Map<String, MemoryBudget.Account> requests = new HashMap<>();
     private long stalledMillis;
 
     ConnectionMemory(MemoryBudget budget, long maxResultBytes) {
         this.budget = budget;
         this.results = new ResultAccount(budget, maxResultBytes);
+        this.pages = budget.account(MemoryUse.RESULTS);
     }
 
     /** Returns the account of the responses, which any thread may use. */
@@ -86,6 +94,25 @@ final class ConnectionMemory {
         }
     }
 
+    void unsentPagesChanged(int deltaBytes) {
+        if (deltaBytes > 0) {
+            pages.charge(deltaBytes);
+        } else {
+            pages.release(-deltaBytes);
+            stalledMillis = 0;
+        }
+    }
+
+    /** Returns whether a page may be encoded. As with a result, its size is not held against it. */
+    boolean hasRoomForPage(long bytes) {
+        return (pages.bytes() == 0 && bytes <= ResultAccount.SMALL_BYTES)
+                || (pages.bytes() < PAGE_WINDOW_BYTES && pages.fits(1));
+    }
+
+    boolean hasUnsentPages() {
+        return pages.bytes() > 0;
+    }
+
     /** Advances time, and returns whether unread responses hold memory that others need. */
     boolean tickAndCheckStall(long elapsedMillis, boolean hasUnsent) {
         requests.values().removeIf(account -> account.bytes() == 0);
@@ -96,5 +123,6 @@ final class ConnectionMemory {
     /** Releases the responses. A request stays charged until the host has finished it. */
     void close() {
         results.close();
+        pages.close();
     }
 }

@@ -4,7 +4,6 @@ import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 import java.util.LinkedHashSet;
 import java.util.Set;
-import java.util.function.Consumer;
 
 /**
  * Reserves memory for the large frames that a server is receiving. A connection whose frame does
@@ -33,9 +32,9 @@ final class PartialFrames {
         buffered = budget.account(MemoryUse.INCOMING);
     }
 
-    /** Returns a connection's reservation. The consumer stops and resumes its reading. */
-    Reservation reservation(Consumer<Boolean> mayRead) {
-        return new Reservation(mayRead);
+    /** Returns a connection's reservation. The task runs when it starts or stops waiting. */
+    Reservation reservation(Runnable waitChanged) {
+        return new Reservation(waitChanged);
     }
 
     private void grantWaiting() {
@@ -45,19 +44,19 @@ final class PartialFrames {
                 return;
             }
             first.stopWaiting();
-            first.mayRead.accept(true);
+            first.waitChanged.run();
         }
     }
 
     /** The memory for the frame that one connection is receiving. */
     final class Reservation {
-        private final Consumer<Boolean> mayRead;
+        private final Runnable waitChanged;
         private long frameBytes;
         private long bufferBytes;
         private long heldMillis;
 
-        private Reservation(Consumer<Boolean> mayRead) {
-            this.mayRead = mayRead;
+        private Reservation(Runnable waitChanged) {
+            this.waitChanged = waitChanged;
         }
 
         /**
@@ -80,7 +79,7 @@ final class PartialFrames {
             frameBytes = needed;
             bufferBytes = bufferCapacity;
             waiting.add(this);
-            mayRead.accept(false);
+            waitChanged.run();
             return true;
         }
 
@@ -116,7 +115,7 @@ final class PartialFrames {
             }
             if (isWaiting()) {
                 stopWaiting();
-                mayRead.accept(true);
+                waitChanged.run();
             } else {
                 reserved.release(frameBytes);
             }

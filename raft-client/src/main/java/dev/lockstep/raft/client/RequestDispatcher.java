@@ -3,7 +3,6 @@ package dev.lockstep.raft.client;
 import dev.lockstep.raft.client.wire.FrameHandler;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
-import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
@@ -20,7 +19,6 @@ import io.netty.util.collection.LongObjectMap;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -48,7 +46,7 @@ final class RequestDispatcher {
     private final BiConsumer<Long, Response> responses;
     private final Map<String, ServedGroup> batchGroups = new HashMap<>();
     private final Map<String, Rejection> rejections = new HashMap<>();
-    private final Map<Long, CompletableFuture<?>> parked = new HashMap<>();
+    private final Subscriptions subscriptions;
     private final LongObjectMap<CompletableFuture<?>> proposals = new LongObjectHashMap<>();
     private final Set<String> described = new HashSet<>();
     private final ExpectedHistories histories = new ExpectedHistories();
@@ -62,7 +60,8 @@ final class RequestDispatcher {
             ClientIdentity client,
             ClientQuota quota,
             ConnectionMemory memory,
-            BiConsumer<Long, Response> responses) {
+            BiConsumer<Long, Response> responses,
+            BiConsumer<Long, Response> pages) {
         this.server = server;
         this.client = client;
         this.authorizer =
@@ -70,6 +69,20 @@ final class RequestDispatcher {
         this.quota = quota;
         this.memory = memory;
         this.responses = responses;
+        this.subscriptions =
+                new Subscriptions(
+                        server,
+                        quota,
+                        memory,
+                        (request, page) -> sendable(request, authorized(request, page)),
+                        // A failure counts as a response, which stops a client that does not read.
+                        (id, response) ->
+                                (response instanceof Response.Events ? pages : responses)
+                                        .accept(id, response));
+    }
+
+    Subscriptions subscriptions() {
+        return subscriptions;
     }
 
     /** Returns whether any request has been allowed. */
@@ -77,9 +90,9 @@ final class RequestDispatcher {
         return authorized;
     }
 
-    /** Returns whether a request other than one for events awaits its response. */
+    /** Returns whether a request, other than an idle one for events, awaits its response. */
     boolean isBusy() {
-        return running > parked.size();
+        return running > 0 || subscriptions.hasReady();
     }
 
     void endOfBatch() {
@@ -88,7 +101,8 @@ final class RequestDispatcher {
 
     /** Ends a wait for events, or keeps a command that the host still holds from being sent. */
     void cancel(long id) {
-        CompletableFuture<?> waiting = parked.containsKey(id) ? parked.get(id) : proposals.get(id);
+        subscriptions.cancel(id);
+        CompletableFuture<?> waiting = proposals.get(id);
         if (waiting != null) {
             waiting.cancel(false);
         }
@@ -109,12 +123,8 @@ final class RequestDispatcher {
         }
     }
 
-    void close() {
-        List.copyOf(parked.keySet()).forEach(this::cancel);
-    }
-
     void dispatch(long id, Request.ToGroup request) {
-        if (parked.containsKey(id)) {
+        if (subscriptions.contains(id)) {
             throw new IllegalArgumentException("request ID " + id + " is in use");
         }
         ServedGroup served;
@@ -134,6 +144,13 @@ final class RequestDispatcher {
                 return;
             }
             histories.check(request.group(), served);
+            if (request instanceof Request.NextEvents events && events.afterIndex() >= 0) {
+                if (events.needsLeader()) {
+                    served.requireLeader();
+                }
+                subscriptions.add(id, events, served.group());
+                return;
+            }
             admit(request, served);
         } catch (NotDone e) {
             fail(id, request, e);
@@ -194,9 +211,7 @@ final class RequestDispatcher {
             return read.level() instanceof ReadLevel.Linearizable
                     || read.level() instanceof ReadLevel.Lease;
         }
-        return !(request instanceof Request.NextEvents events)
-                || events.needsLeader()
-                || events.afterIndex() == EventPage.NOW;
+        return true;
     }
 
     /** Runs {@code request}, which is what the policies made of {@code sent}. */
@@ -222,10 +237,12 @@ final class RequestDispatcher {
                     memory.results().read(() -> group.readStamped(read.query(), read.level())),
                     Response.Result::new);
         } else if (request instanceof Request.NextEvents events) {
-            CompletableFuture<EventPage> page =
-                    group.nextEvents(events.prefix(), events.afterIndex());
-            parked.put(id, page);
-            relay(id, request, sent, page, Response.Events::new);
+            relay(
+                    id,
+                    request,
+                    sent,
+                    group.nextEvents(events.prefix(), events.afterIndex()),
+                    Response.Events::new);
         } else {
             startInSession(id, request, sent, served);
         }
@@ -312,8 +329,11 @@ final class RequestDispatcher {
                                                         cause == null
                                                                 ? mapper.apply(value)
                                                                 : failure(cause);
-                                                finish(id, request, authorized(sent, response));
-                                                results.release(bytes);
+                                                try {
+                                                    finish(id, request, authorized(sent, response));
+                                                } finally {
+                                                    results.release(bytes);
+                                                }
                                             });
                                     return id;
                                 });
@@ -330,7 +350,6 @@ final class RequestDispatcher {
         return denial == null ? response : new Response.Failure(denial);
     }
 
-    /** A page of events shares its data with the group's buffer until it is written. */
     private static long chargedBytes(@Nullable Object result) {
         Object data = result instanceof Stamped stamped ? stamped.answer() : result;
         return data instanceof Payload payload && payload.size() > ResultAccount.SMALL_BYTES
@@ -346,7 +365,7 @@ final class RequestDispatcher {
         }
     }
 
-    private static Response failure(Throwable cause) {
+    static Response failure(Throwable cause) {
         RaftException known = RaftException.in(cause);
         return new Response.Failure(
                 known != null ? known : new OutcomeUnknown("the request ended with " + cause));
@@ -357,9 +376,7 @@ final class RequestDispatcher {
         runningUrgent -= request.isUrgent() ? 1 : 0;
         quota.release(request);
         memory.release(request);
-        if (request instanceof Request.NextEvents) {
-            parked.remove(id);
-        } else if (request instanceof Request.Proposal) {
+        if (request instanceof Request.Proposal) {
             proposals.remove(id);
         }
         if (response instanceof Response.Failure failure) {
@@ -370,7 +387,7 @@ final class RequestDispatcher {
     }
 
     /** Returns the response, or a failure in its place if it cannot be sent. */
-    private Response bounded(Request request, Response response) {
+    private static Response sendable(Request request, Response response) {
         long bytes = response.dataBytes();
         if (bytes > FrameHandler.MAX_RESPONSE_BYTES) {
             String problem = "response of " + bytes + " bytes is too large to send";
@@ -380,16 +397,17 @@ final class RequestDispatcher {
                             : new NotDone(
                                     NotDone.Reason.TOO_LARGE, "the " + problem + "; ask for less"));
         }
-        if (bytes > ResultAccount.SMALL_BYTES
-                && !(request instanceof Request.Proposal)
-                && (quota.hasTooManyUnsentBytes()
-                        || (request instanceof Request.NextEvents
-                                && !memory.results().hasRoom(bytes)))) {
-            return new Response.Failure(
-                    ClientQuota.overloaded(
-                            "maxBytesPerClient, or its share of the memory budget, in unread responses"));
-        }
         return response;
+    }
+
+    private Response bounded(Request request, Response response) {
+        if (response.dataBytes() > ResultAccount.SMALL_BYTES
+                && !(request instanceof Request.Proposal)
+                && quota.hasTooManyUnsentBytes()) {
+            return new Response.Failure(
+                    ClientQuota.overloaded("maxBytesPerClient in unread responses"));
+        }
+        return sendable(request, response);
     }
 
     private void fail(long id, Request.ToGroup request, RaftException cause) {

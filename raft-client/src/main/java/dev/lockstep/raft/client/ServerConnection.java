@@ -14,6 +14,7 @@ import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The host's end of a connection: handshake, heartbeats and timeouts. Runs on the event loop. */
@@ -27,10 +28,14 @@ final class ServerConnection extends FrameHandler {
      */
     private static final long LINGER_MILLIS = 1000;
 
+    /** No request is read while the unsent responses to calls exceed this. */
+    private static final long MAX_UNSENT_BYTES = 256 << 10;
+
     private final ServerRuntime server;
     private final InetSocketAddress remote;
     private final ConnectionMemory memory;
     private final PartialFrames.Reservation frame;
+    private final IntConsumer pageMeter = this::unsentPagesChanged;
     private @Nullable ClientQuota quota;
     private @Nullable RequestDispatcher dispatcher;
     private long heartbeatNanos = System.nanoTime();
@@ -45,7 +50,7 @@ final class ServerConnection extends FrameHandler {
         this.server = server;
         this.remote = remote;
         this.memory = new ConnectionMemory(server.host().memory(), server.limits().bytes());
-        this.frame = server.partialFrames().reservation(this::readWhileWritable);
+        this.frame = server.partialFrames().reservation(this::updateReading);
     }
 
     /** Returns whether this connection comes from an address and is still in its handshake. */
@@ -68,7 +73,7 @@ final class ServerConnection extends FrameHandler {
         if (dispatcher == null) {
             close();
         } else if (closeAnnounced) {
-            lingerMillis = unsentBytes > 0 ? 0 : lingerMillis + elapsedMillis;
+            lingerMillis = hasUnsent() ? 0 : lingerMillis + elapsedMillis;
             if (lingerMillis >= LINGER_MILLIS) {
                 close();
             }
@@ -145,7 +150,14 @@ final class ServerConnection extends FrameHandler {
                 new ClientIdentity(
                         remote, certificate, hello.token().isEmpty() ? null : hello.token());
         quota = server.connect(client);
-        dispatcher = new RequestDispatcher(server, client, quota, memory, this::write);
+        dispatcher =
+                new RequestDispatcher(
+                        server,
+                        client,
+                        quota,
+                        memory,
+                        this::write,
+                        (id, page) -> write(id, page, pageMeter));
         write(0, new Response.Done());
     }
 
@@ -168,9 +180,12 @@ final class ServerConnection extends FrameHandler {
         }
     }
 
-    @Override
-    public void channelWritabilityChanged(ChannelHandlerContext context) {
-        readWhileWritable(!frame.isWaiting());
+    private void updateReading() {
+        setReading(!frame.isWaiting() && unsentBytes <= MAX_UNSENT_BYTES);
+    }
+
+    private boolean hasUnsent() {
+        return unsentBytes > 0 || memory.hasUnsentPages();
     }
 
     @Override
@@ -180,6 +195,15 @@ final class ServerConnection extends FrameHandler {
         if (quota != null) {
             quota.unsentChanged(deltaBytes);
         }
+        updateReading();
+    }
+
+    private void unsentPagesChanged(int deltaBytes) {
+        memory.unsentPagesChanged(deltaBytes);
+        if (quota != null && dispatcher != null) {
+            quota.unsentPagesChanged(deltaBytes);
+            dispatcher.subscriptions().resume();
+        }
     }
 
     void tick(long elapsedMillis) {
@@ -188,12 +212,15 @@ final class ServerConnection extends FrameHandler {
             drop("it made no authorized request within handshakeTimeout");
         } else if (idleMillis >= IDLE_MILLIS) {
             drop("it is silent or does not read its responses");
-        } else if (memory.tickAndCheckStall(elapsedMillis, unsentBytes > 0)) {
+        } else if (memory.tickAndCheckStall(elapsedMillis, hasUnsent())) {
             drop("it does not read its responses, and the memory budget is used up");
         } else if (frame.tickAndCheckStall(elapsedMillis)) {
             drop("it sends a request too slowly, and others wait for that memory");
         } else if (!frame.isActive()) {
             trimReadBuffer();
+        }
+        if (dispatcher != null) {
+            dispatcher.subscriptions().resume(); // memory may have been freed elsewhere
         }
         ageMillis += elapsedMillis;
         idleMillis += elapsedMillis;
@@ -226,7 +253,7 @@ final class ServerConnection extends FrameHandler {
         frame.release();
         memory.close();
         if (server.remove(this) && dispatcher != null && quota != null) {
-            dispatcher.close();
+            dispatcher.subscriptions().close();
             quota.disconnected();
         }
     }

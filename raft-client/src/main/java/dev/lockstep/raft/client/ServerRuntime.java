@@ -1,10 +1,12 @@
 package dev.lockstep.raft.client;
 
+import dev.lockstep.raft.client.wire.HeapAllocator;
 import dev.lockstep.raft.client.wire.NetworkLoop;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
 import dev.lockstep.raft.transport.netty.platform.SocketBackend;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
@@ -13,7 +15,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -37,8 +39,12 @@ final class ServerRuntime {
     private static final long TICK_MILLIS = 250;
     private static final long DRAIN_MILLIS = 5000;
     private static final long DRAIN_POLL_MILLIS = 10;
-    private static final WriteBufferWaterMark WRITE_BUFFER =
-            new WriteBufferWaterMark(128 << 10, 256 << 10);
+
+    /**
+     * Whether direct memory is scarce. An epoll socket keeps a slice of it while its client is
+     * slow, which thousands of clients multiply, so the server then uses NIO and the heap.
+     */
+    private static final boolean HEAP_ONLY = BoundedAllocator.SHARED instanceof BoundedAllocator;
 
     private final RaftHost host;
     private final ServerSecurity security;
@@ -46,12 +52,15 @@ final class ServerRuntime {
     private final BooleanSupplier hasSpareDescriptor;
     private final NetworkLoop loop;
     private final PartialFrames partialFrames;
+    private final SubscriptionMemory subscriptionMemory;
+    private final Runnable stopReporting;
     private final Set<ServerConnection> connections = new HashSet<>();
     private final Map<String, ClientQuota> quotas = new HashMap<>();
     private final LogThrottle warnings = new LogThrottle();
     private final AtomicBoolean closing = new AtomicBoolean();
     private final CompletableFuture<Boolean> drained = new CompletableFuture<>();
     private volatile @Nullable Channel listener;
+    private volatile ClientUsage usage;
 
     ServerRuntime(
             RaftHost host,
@@ -63,7 +72,14 @@ final class ServerRuntime {
         this.limits = limits;
         this.hasSpareDescriptor = hasSpareDescriptor;
         partialFrames = new PartialFrames(host.memory());
-        loop = new NetworkLoop("lockstep-client-server-" + host.identity().node(), security.tls());
+        loop =
+                new NetworkLoop(
+                        "lockstep-client-server-" + host.identity().node(),
+                        security.tls(),
+                        HEAP_ONLY);
+        subscriptionMemory = new SubscriptionMemory(host.memory());
+        usage = new ClientUsage(List.of(), subscriptionMemory.limitBytes());
+        stopReporting = host.reportResources(() -> usage.resources());
     }
 
     RaftHost host() {
@@ -82,6 +98,10 @@ final class ServerRuntime {
         return partialFrames;
     }
 
+    SubscriptionMemory subscriptionMemory() {
+        return subscriptionMemory;
+    }
+
     NetworkLoop loop() {
         return loop;
     }
@@ -91,9 +111,14 @@ final class ServerRuntime {
         ChannelFuture bound =
                 new ServerBootstrap()
                         .group(loop.group())
-                        .channel(SocketBackend.serverChannel())
+                        .channel(
+                                HEAP_ONLY
+                                        ? NioServerSocketChannel.class
+                                        : SocketBackend.serverChannel())
                         .option(ChannelOption.SO_REUSEADDR, true)
-                        .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BUFFER)
+                        .childOption(
+                                ChannelOption.ALLOCATOR,
+                                HEAP_ONLY ? HeapAllocator.INSTANCE : BoundedAllocator.SHARED)
                         .childHandler(
                                 new ChannelInitializer<Channel>() {
                                     @Override
@@ -154,7 +179,8 @@ final class ServerRuntime {
 
     /** Counts a client's new connection, or throws {@link NotDone}. */
     ClientQuota connect(ClientIdentity client) {
-        ClientQuota quota = quotas.computeIfAbsent(client.name(), name -> new ClientQuota(limits));
+        ClientQuota quota =
+                quotas.computeIfAbsent(client.name(), name -> new ClientQuota(name, limits));
         if (!quota.tryConnect()) {
             throw new Overloaded(
                     "client "
@@ -197,11 +223,21 @@ final class ServerRuntime {
         long now = System.nanoTime();
         quotas.values().forEach(quota -> quota.expireSessions(now));
         quotas.values().removeIf(ClientQuota::isUnused);
+        usage =
+                new ClientUsage(
+                        quotas.values().stream()
+                                .map(
+                                        quota ->
+                                                quota.usage(
+                                                        subscriptionMemory.bytesOf(quota.client())))
+                                .toList(),
+                        subscriptionMemory.limitBytes());
     }
 
     /** Drains the connections and stops the threads. Waits for that unless called on the loop. */
     void close() {
         if (!closing.getAndSet(true)) {
+            stopReporting.run();
             loop.execute(this::startDrain);
         }
         drained.completeOnTimeout(false, DRAIN_MILLIS, TimeUnit.MILLISECONDS);

@@ -22,7 +22,9 @@ public enum MemoryUse {
     /** Events that are kept for subscribers. */
     EVENTS(2),
     /** Buffers of snapshots and backups that are being written, sent, received or restored. */
-    SNAPSHOTS(3);
+    SNAPSHOTS(3),
+    /** Requests of remote clients that wait for events. */
+    SUBSCRIPTIONS(0);
 
     /** The budget is divided into this many parts. The uses reserve half of them. */
     static final int PARTS = 64;

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.client.wire;
 
+import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -9,12 +10,17 @@ import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
-/** Splits a connection into checksummed frames, and batches its writes. Runs on the event loop. */
+/**
+ * Splits a connection into checksummed frames, and batches its writes. Frames that are incomplete
+ * or unsent stay on the heap, so their size and number do not affect direct memory. Runs on the
+ * event loop.
+ */
 public abstract class FrameHandler extends ByteToMessageDecoder {
     /** The protocol version. */
     public static final int VERSION = 1;
@@ -27,11 +33,17 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
 
     private static final int HEADER_BYTES = 8;
     private static final int MIN_BATCH_BYTES = 256;
-    private static final int BATCH_BYTES = 64 << 10;
+    private static final int BATCH_BYTES = SendQueue.SLICE_BYTES;
 
     private final CRC32C crc = new CRC32C();
     private @Nullable Channel channel;
+    private final IntConsumer defaultMeter = this::unsentChanged;
+
+    /** Null once a write has failed: the other end must see no frame that follows a lost one. */
+    private @Nullable SendQueue queue;
+
     private @Nullable ByteBuf batch;
+    private IntConsumer batchMeter = defaultMeter;
     private int nextBatchBytes = MIN_BATCH_BYTES;
 
     /** Returns the largest frame that the other end may send now. */
@@ -53,9 +65,9 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
     }
 
     /** Stops or resumes reading from the socket. */
-    protected final void readWhileWritable(boolean allowed) {
+    protected final void setReading(boolean allowed) {
         if (channel != null) {
-            channel.config().setAutoRead(allowed && channel.isWritable());
+            channel.config().setAutoRead(allowed);
         }
     }
 
@@ -65,6 +77,40 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
         channel = context.channel();
+        queue = new SendQueue(channel, this::writeFailed);
+        setCumulator((allocator, unread, more) -> append(unread, more));
+        if (!(channel.alloc() instanceof HeapAllocator)) {
+            channel.config().setAllocator(BoundedAllocator.SHARED);
+        }
+        SslHandler tls = context.pipeline().get(SslHandler.class);
+        if (tls != null) {
+            tls.setDiscardAfterReads(1); // by default it keeps the bytes of 16 reads
+        }
+    }
+
+    /** Joins two reads in a heap buffer, which doubles up to the size of the first frame. */
+    private static ByteBuf append(ByteBuf unread, ByteBuf more) {
+        if (!unread.isReadable()) {
+            unread.release();
+            return more;
+        }
+        try {
+            if (!unread.isDirect() && unread.writableBytes() >= more.readableBytes()) {
+                return unread.writeBytes(more);
+            }
+            int needed = unread.readableBytes() + more.readableBytes();
+            long frameBytes =
+                    unread.readableBytes() < HEADER_BYTES
+                            ? 0
+                            : (long) HEADER_BYTES + unread.getInt(unread.readerIndex());
+            int capacity = (int) Math.max(needed, Math.min(2L * needed, frameBytes));
+            ByteBuf joined =
+                    HeapAllocator.INSTANCE.buffer(capacity).writeBytes(unread).writeBytes(more);
+            unread.release();
+            return joined;
+        } finally {
+            more.release();
+        }
     }
 
     @Override
@@ -96,13 +142,29 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
 
     /** Queues a frame, which is flushed with all others that the current task produces. */
     protected final void write(long id, Body body) {
-        if (channel == null) {
-            return;
+        write(id, body, defaultMeter);
+    }
+
+    /** Queues a frame whose buffer is reported to {@code meter}, not to {@link #unsentChanged}. */
+    protected final void write(long id, Body body, IntConsumer meter) {
+        try {
+            if (!meter.equals(batchMeter)) {
+                flush();
+                batchMeter = meter;
+            }
+            if (channel != null && queue != null) {
+                encode(channel, id, body);
+            }
+        } catch (RuntimeException | Error e) {
+            writeFailed(e);
         }
+    }
+
+    private void encode(Channel target, long id, Body body) {
         ByteBuf out = batch;
         if (out == null) {
-            channel.eventLoop().execute(this::flush);
-            out = channel.alloc().ioBuffer(nextBatchBytes);
+            target.eventLoop().execute(this::flush);
+            out = HeapAllocator.INSTANCE.buffer(nextBatchBytes);
             batch = out;
         }
         if (body.dataBytes() > BATCH_BYTES) {
@@ -131,23 +193,27 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
 
     private void flush() {
         ByteBuf out = batch;
-        Channel target = channel;
-        if (out == null || target == null) {
-            return;
+        if (out != null && queue != null) {
+            batch = null;
+            nextBatchBytes = Math.max(MIN_BATCH_BYTES, Math.min(out.readableBytes(), BATCH_BYTES));
+            queue.add(out, batchMeter);
         }
+    }
+
+    private void writeFailed(Throwable cause) {
+        discardUnsent();
+        if (channel != null) {
+            reportLater(channel, cause);
+        }
+    }
+
+    private void discardUnsent() {
+        SendQueue unsent = queue;
+        queue = null;
         batch = null;
-        int bytes = out.capacity();
-        nextBatchBytes = Math.max(MIN_BATCH_BYTES, Math.min(out.readableBytes(), BATCH_BYTES));
-        unsentChanged(bytes);
-        var unused =
-                target.writeAndFlush(out)
-                        .addListener(
-                                written -> {
-                                    unsentChanged(-bytes);
-                                    if (!written.isSuccess()) {
-                                        reportLater(target, written.cause());
-                                    }
-                                });
+        if (unsent != null) {
+            unsent.discard();
+        }
     }
 
     /** Uses a later task, so that a write never calls back into its caller. */
@@ -167,6 +233,7 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
         flush();
         Channel closing = channel;
         channel = null;
+        discardUnsent();
         if (closing != null) {
             var unused = closing.close();
         }

@@ -10,6 +10,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -32,8 +33,17 @@ public final class NetworkLoop implements Executor {
 
     /** Creates the loop, and reloads {@code tls} periodically. */
     public NetworkLoop(String name, @Nullable ClientPortTls tls) {
+        this(name, tls, false);
+    }
+
+    /** Creates a loop that, with {@code nio}, serves NIO sockets even where epoll is available. */
+    public NetworkLoop(String name, @Nullable ClientPortTls tls, boolean nio) {
         this.name = name;
-        group = SocketBackend.newLoop(new DefaultThreadFactory(name, true), this::failed);
+        ThreadFactory threads = new DefaultThreadFactory(name, true);
+        group =
+                nio
+                        ? SocketBackend.newNioLoop(threads, this::failed)
+                        : SocketBackend.newLoop(threads, this::failed);
         tlsWork =
                 Executors.newScheduledThreadPool(2, new DefaultThreadFactory(name + "-tls", true));
         usesTls = tls != null;

@@ -44,7 +44,7 @@ public final class MemoryReport {
             case LOG -> replica == null ? 0 : replica.memory().pinned().chargedBytes();
             case CACHE -> replica == null ? 0 : replica.memory().chargedCacheBytes();
             case APPLY -> replica == null ? 0 : replica.memory().applyingBytes();
-            case EVENTS, INCOMING, OUTGOING, RESULTS, SNAPSHOTS -> 0;
+            case EVENTS, INCOMING, OUTGOING, RESULTS, SNAPSHOTS, SUBSCRIPTIONS -> 0;
         };
     }
 }

@@ -28,18 +28,31 @@ final class PrefixIndex<T> {
         }
         Map<String, Set<T>> prefixes =
                 byLength.computeIfAbsent(prefix.length(), length -> new LinkedHashMap<>());
-        if (prefixes.computeIfAbsent(prefix, key -> new LinkedHashSet<>(2)).add(value)) {
-            size++;
+        Set<T> values = prefixes.getOrDefault(prefix, Set.of());
+        if (values.contains(value)) {
+            return;
         }
+        size++;
+        if (values.isEmpty()) {
+            prefixes.put(prefix, Set.of(value)); // the usual case, in far less memory
+            return;
+        }
+        if (values.size() == 1) {
+            values = new LinkedHashSet<>(values);
+            prefixes.put(prefix, values);
+        }
+        values.add(value);
     }
 
     void remove(String prefix, T value) {
         Map<String, Set<T>> prefixes = byLength.getOrDefault(prefix.length(), Map.of());
         Set<T> values = prefixes.get(prefix);
-        if (values != null && values.remove(value)) {
+        if (values != null && values.contains(value)) {
             size--;
-            if (values.isEmpty()) {
+            if (values.size() == 1) {
                 prefixes.remove(prefix);
+            } else {
+                values.remove(value);
             }
             if (prefixes.isEmpty()) {
                 byLength.remove(prefix.length());

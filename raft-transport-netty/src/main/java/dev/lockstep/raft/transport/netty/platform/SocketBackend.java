@@ -25,17 +25,27 @@ public final class SocketBackend {
         return EPOLL ? "epoll" : "NIO";
     }
 
-    @SuppressWarnings("deprecation") // Netty 4.1 has no other event loop groups.
     public static EventLoopGroup newLoop(ThreadFactory threads, Consumer<Throwable> onFailure) {
+        return newLoop(threads, EPOLL, onFailure);
+    }
+
+    @SuppressWarnings("deprecation") // Netty 4.1 has no other event loop groups.
+    private static EventLoopGroup newLoop(
+            ThreadFactory threads, boolean epoll, Consumer<Throwable> onFailure) {
         // Netty 4.2 changed this superclass.
         if (NioEventLoopGroup.class.getSuperclass() != MultithreadEventLoopGroup.class) {
-            return new Netty42EventLoopGroup(threads, EPOLL, onFailure);
+            return new Netty42EventLoopGroup(threads, epoll, onFailure);
         }
         // These loops divide their time between tasks and sockets by default.
-        if (EPOLL) {
+        if (epoll) {
             return new EpollEventLoopGroup(1, threads);
         }
         return new NioEventLoopGroup(1, threads);
+    }
+
+    /** Returns a loop for NIO sockets, even where epoll is available. */
+    public static EventLoopGroup newNioLoop(ThreadFactory threads, Consumer<Throwable> onFailure) {
+        return newLoop(threads, false, onFailure);
     }
 
     public static Class<? extends ServerChannel> serverChannel() {

@@ -1,7 +1,9 @@
 package dev.lockstep.raft.transport.netty.tls;
 
 import dev.lockstep.raft.transport.netty.TlsOptions;
+import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
@@ -144,7 +146,10 @@ public final class ClientPortTls {
 
     /** Creates a handler that has no handshake timeout of its own. */
     public SslHandler handler(Channel channel, Executor work) {
-        SslHandler handler = current.context.newHandler(channel.alloc(), work);
+        // OpenSSL needs direct buffers for each call, even if the channel allocates only heap.
+        ByteBufAllocator allocator =
+                channel.alloc().isDirectBufferPooled() ? channel.alloc() : BoundedAllocator.SHARED;
+        SslHandler handler = current.context.newHandler(allocator, work);
         handler.setHandshakeTimeoutMillis(0);
         handler.setWrapDataSize(RECORD_BYTES);
         handler.setCloseNotifyFlushTimeoutMillis(CLOSE_NOTIFY_MILLIS);

@@ -1,0 +1,130 @@
+package dev.lockstep.raft.client;
+
+import static dev.lockstep.raft.client.TestCluster.failure;
+import static dev.lockstep.raft.client.TestCluster.seeded;
+import static dev.lockstep.raft.client.TestCluster.until;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.model.EventBatch;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.node.Subscription;
+import dev.lockstep.raft.spi.MemoryUse;
+import dev.lockstep.raft.spi.ResourceUse;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Subscriptions cost what they hold, and block neither calls nor other clients. */
+class ManySubscriptionsTest {
+    private static final long BUDGET = 2 << 20;
+    private static final Payload X = Payload.of("x");
+
+    private TestCluster cluster;
+    private RaftHost host;
+    private String seed;
+    private GroupClient group;
+    private long index;
+
+    @BeforeEach
+    void start(@TempDir Path directory) throws IOException {
+        cluster = new TestCluster(directory);
+        cluster.reserve("a");
+        host = cluster.builder("a").memoryBytes(BUDGET).start();
+        cluster.hosts.put("a", host);
+        host.open("g", new TestCluster.Counter()).awaitReady().join();
+        seed = cluster.serve("a", ClientServer.builder());
+        group = cluster.remote(seeded(seed));
+        index = group.proposeStamped(X).join().index();
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        cluster.close();
+    }
+
+    /** Returns the first event of a subscription, which ends when the future completes. */
+    private CompletableFuture<EventBatch> firstEvent(GroupClient client, String prefix) {
+        CompletableFuture<EventBatch> first = new CompletableFuture<>();
+        Subscription subscription = client.subscribe(prefix, index, Runnable::run, first::complete);
+        var unusedEnd =
+                subscription
+                        .ended()
+                        .handle(
+                                (closed, cause) ->
+                                        cause == null || first.completeExceptionally(cause));
+        var unusedClose = first.whenComplete((batch, cause) -> subscription.close());
+        return first;
+    }
+
+    private List<CompletableFuture<EventBatch>> await(int count, String prefix) {
+        return IntStream.range(0, count).mapToObj(i -> firstEvent(group, prefix)).toList();
+    }
+
+    private ResourceUse resource(String name) {
+        return host.resources().stream()
+                .filter(each -> each.name().equals("client-server/" + name))
+                .findAny()
+                .orElseThrow();
+    }
+
+    @Test
+    void excessIsRefusedWhileCallsAndALightClientAreServed() {
+        var events = await(3000, "x");
+        until(() -> events.stream().filter(CompletableFuture::isDone).count() >= 600);
+        GroupClient light = cluster.remote(seeded(seed));
+        var lightEvent = firstEvent(light, "x");
+        assertThat(failure(light.read(Payload.EMPTY))).isNull();
+        assertThat(failure(group.propose(X))).isNull();
+
+        assertThat(failure(lightEvent)).isNull();
+        assertThat(events).filteredOn(event -> failure(event) == null).hasSizeBetween(1800, 2400);
+        assertThat(events)
+                .filteredOn(event -> failure(event) != null)
+                .allMatch(
+                        event -> failure(event).getMessage().contains("memory for subscriptions"));
+    }
+
+    @Test
+    void eventForAllSubscriptionsIsSentWithinTheBudget() {
+        AtomicLong peakBytes = new AtomicLong();
+        var events = await(500, "y");
+        until(() -> resource("subscriptions").used() == 500);
+        for (var event : events) {
+            var unused =
+                    event.thenRun(
+                            () ->
+                                    peakBytes.accumulateAndGet(
+                                            host.memory().usedBytes(MemoryUse.RESULTS), Math::max));
+        }
+        Payload topic = Payload.of("y".repeat(30_000));
+        assertThat(failure(group.propose(topic))).isNull();
+        assertThat(events).allMatch(event -> failure(event) == null);
+        assertThat(peakBytes).hasValueLessThan(BUDGET / 2);
+    }
+
+    @Test
+    void holdersAreReportedUntilTheyEnd() {
+        var events = await(100, "z");
+        group.openSession().join();
+        until(() -> resource("subscriptions").used() == 100 && resource("sessions").used() == 1);
+        assertThat(resource("subscriptions").owners())
+                .containsExactly(new ResourceUse.Owner("client 127.0.0.1", 100));
+        assertThat(resource("memory").used())
+                .isGreaterThanOrEqualTo(resource("subscription-memory").used());
+
+        events.subList(0, 60).forEach(event -> event.cancel(false));
+        until(() -> resource("subscriptions").used() == 40 && resource("requests").used() == 0);
+        cluster.servers.get("a").close();
+        assertThat(host.memory().usedBytes(MemoryUse.SUBSCRIPTIONS)).isZero();
+        assertThat(host.resources()).noneMatch(each -> each.name().startsWith("client-server/"));
+    }
+}
