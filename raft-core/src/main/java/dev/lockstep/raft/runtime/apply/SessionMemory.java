@@ -4,6 +4,7 @@ import dev.lockstep.raft.applied.ResultMemory;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.QuotaUse;
+import dev.lockstep.raft.spi.FairShare;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -13,13 +14,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Bounds the session results of all groups of a host, in two steps. Thread-safe.
  *
- * <p>The groups that have sessions share a quarter of the smallest member's budget equally, as
+ * <p>The groups share a quarter of the smallest member's budget by {@link FairShare#STORED}, as
  * replicated quotas that refuse commands. A group gets its quota only when it nears it, because
  * older versions cannot follow a log that has one.
  *
  * <p>A quota arrives too late for a burst, is exceeded by one result per group, and cannot be set
- * while a member is old or down. The host therefore also has a local limit, beyond which it runs a
- * command and returns its result, but does not retain the result for a retry.
+ * while a member is old or down. The host therefore also has a local limit, shared by the same
+ * rule, beyond which it runs a command and returns its result, but does not retain the result for a
+ * retry.
  */
 public final class SessionMemory {
     /** A collector may give an array of this size whole regions, which can double its cost. */
@@ -27,6 +29,9 @@ public final class SessionMemory {
 
     /** Leaves space for a few sessions however many groups there are. */
     private static final long MIN_QUOTA_BYTES = 4096;
+
+    /** A quota is rounded down to this many binary digits, so that it seldom changes. */
+    private static final int QUOTA_BITS = 3;
 
     /** Keeps many groups from taking a snapshot every few commands. */
     private static final long MIN_NOTE_BYTES = 64 * 1024;
@@ -58,6 +63,21 @@ public final class SessionMemory {
         return new Share(applied);
     }
 
+    /** Returns the estimated heap of all groups' sessions. */
+    public long usedBytes() {
+        return usedBytes.get();
+    }
+
+    /** Returns what the groups share, unless another member has a smaller budget. */
+    public long limitBytes() {
+        return budgetBytes.getAsLong() / QUOTA_DIVISOR;
+    }
+
+    private static long rounded(long quotaBytes) {
+        long bytes = Math.max(MIN_QUOTA_BYTES, quotaBytes);
+        return bytes & -(Long.highestOneBit(bytes) >> (QUOTA_BITS - 1));
+    }
+
     private static long costOf(int size) {
         return size < HUGE_BYTES ? size : 2L * size;
     }
@@ -81,7 +101,9 @@ public final class SessionMemory {
                 return true; // at most the running batch
             }
             // The first result fits whatever its size.
-            if (retainedBytes.getAndAdd(cost) >= budgetBytes.getAsLong() / 4 * RETAINED_QUARTERS) {
+            long limitBytes = budgetBytes.getAsLong() / 4 * RETAINED_QUARTERS;
+            long freeBytes = limitBytes - retainedBytes.getAndAdd(cost);
+            if (!FairShare.STORED.allows(ownRetainedBytes, 1, freeBytes)) {
                 retainedBytes.addAndGet(-cost);
                 return false;
             }
@@ -136,18 +158,21 @@ public final class SessionMemory {
             return members.apply(configuration);
         }
 
-        /** Returns the quota that the group should have, or 0 for none. */
+        /**
+         * Returns the quota that the group should have, or 0 for none. The share changes with every
+         * other group's use, so the quota follows it only when that matters to this group.
+         */
         public long wantedQuotaBytes(MemberCapabilities all) {
             long totalBytes = all.memoryBytes() / QUOTA_DIVISOR;
-            // Rounded up to a power of two, so that the quotas seldom change.
-            int shares = Integer.highestOneBit(Math.max(1, 2 * groupsWithSessions.get() - 1));
-            long shareBytes = Math.max(MIN_QUOTA_BYTES, totalBytes / shares);
+            long own = ownUsedBytes;
+            long used = usedBytes.get();
+            long shareBytes = rounded(FairShare.STORED.available(0, totalBytes - (used - own)));
             long current = quotaBytes;
-            boolean needed =
-                    current != 0
-                            || (usedBytes.get() >= totalBytes / 2
-                                    && ownUsedBytes >= shareBytes / 2);
-            return needed ? all.allowedQuota(current, shareBytes) : 0;
+            boolean changes =
+                    current == 0
+                            ? used >= totalBytes / 2 && own >= shareBytes / 2
+                            : own >= Math.min(current, shareBytes) / 2 || shareBytes >= 2 * current;
+            return changes ? all.allowedQuota(current, shareBytes) : current;
         }
 
         /** Returns the replica's memory to the host. */

@@ -109,7 +109,7 @@ public final class SessionQuota {
         replica.post(() -> propose(wanted, current == 0));
     }
 
-    /** Warns once per budget, because the quota also falls when more groups have sessions. */
+    /** Warns once per budget, because the quota also falls when other groups hold more. */
     private void warnOfSmallestMember(MemberCapabilities members, long quotaBytes) {
         if (members.smallestMember() == null || members.memoryBytes() == warnedBudgetBytes) {
             return;

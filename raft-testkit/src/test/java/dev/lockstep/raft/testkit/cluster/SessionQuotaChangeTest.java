@@ -30,6 +30,8 @@ import org.junit.jupiter.api.Test;
 /** Checks when a leader changes the session quota of a group that already has one. */
 class SessionQuotaChangeTest {
     private static final long MIB = 1 << 20;
+    private static final long ALONE = 896 << 10;
+    private static final long BESIDE_NEIGHBOUR = 512 << 10;
 
     private final VirtualTime time = new VirtualTime(1);
     private RaftGroup group;
@@ -84,25 +86,25 @@ class SessionQuotaChangeTest {
         for (int sequence = 1; sequence <= 2; sequence++) {
             await(group.proposeOnce(new SessionCommand(session, sequence, 1, Payload.EMPTY)));
         }
-        assertThat(quotaAfter(100)).isEqualTo(MIB);
+        assertThat(quotaAfter(100)).isEqualTo(ALONE);
     }
 
     @Test
     void quotaFallsAtOnceAndRisesAfterTenSeconds() {
-        RaftSession session = await(neighbour.openSession());
-        assertThat(quotaAfter(200)).isEqualTo(MIB / 2);
+        RaftSession session = fillNeighbour();
+        assertThat(quotaAfter(200)).isEqualTo(BESIDE_NEIGHBOUR);
         session.close();
-        assertThat(quotaAfter(9000)).isEqualTo(MIB / 2);
-        assertThat(quotaAfter(2000)).isEqualTo(MIB);
+        assertThat(quotaAfter(9000)).isEqualTo(BESIDE_NEIGHBOUR);
+        assertThat(quotaAfter(2000)).isEqualTo(ALONE);
     }
 
     @Test
     void interruptedDelayBeginsAgain() {
         for (int round = 0; round < 3; round++) {
-            RaftSession session = await(neighbour.openSession());
-            assertThat(quotaAfter(200)).isEqualTo(MIB / 2);
+            RaftSession session = fillNeighbour();
+            assertThat(quotaAfter(200)).isEqualTo(BESIDE_NEIGHBOUR);
             session.close();
-            assertThat(quotaAfter(9000)).isEqualTo(MIB / 2);
+            assertThat(quotaAfter(9000)).isEqualTo(BESIDE_NEIGHBOUR);
         }
     }
 
@@ -111,6 +113,13 @@ class SessionQuotaChangeTest {
         long before = group.status().lastIndex();
         quotaAfter(3000);
         assertThat(group.status().lastIndex()).isEqualTo(before + 30);
+    }
+
+    /** Makes the neighbour retain one result, until the session is closed. */
+    private RaftSession fillNeighbour() {
+        RaftSession session = await(neighbour.openSession());
+        await(neighbour.proposeOnce(new SessionCommand(session.id(), 1, 1, Payload.EMPTY)));
+        return session;
     }
 
     /** Proposes a command every 100 ms, because the leader checks only when it applies entries. */

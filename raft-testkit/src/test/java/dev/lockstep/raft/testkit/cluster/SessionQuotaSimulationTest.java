@@ -12,6 +12,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PeerAddress;
+import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.SessionId;
@@ -148,6 +149,10 @@ class SessionQuotaSimulationTest {
         return await(group.read(Payload.EMPTY)).asLong();
     }
 
+    private static List<QuotaUse> usesOf(List<RaftGroup> all) {
+        return all.stream().map(RaftGroup::sessionQuota).toList();
+    }
+
     @Test
     void groupsShareTheQuotaOfTheSmallestMemberAndKeepItOverARestart() throws IOException {
         openAll(4);
@@ -161,20 +166,39 @@ class SessionQuotaSimulationTest {
             }
             assertThat(failure).isInstanceOf(NotDone.class).hasMessageContaining("quota");
         }
+        pass(100);
+        List<QuotaUse> uses = usesOf(groups.get(N1));
+        assertThat(uses).allMatch(use -> use.quotaBytes() > 0);
+        // Each group may exceed its quota by one result.
+        assertThat(uses.stream().mapToLong(QuotaUse::usedBytes).sum())
+                .isBetween(MIB / 8 * 7, MIB + 4 * (33 << 10));
         await(groups.get(N1).get(0).snapshot());
         NODES.forEach(this::kill);
         RaftGroup group = openAll(4);
-        groups.values()
-                .forEach(
-                        all ->
-                                all.forEach(
-                                        each ->
-                                                assertThat(each.sessionQuota().quotaBytes())
-                                                        .isEqualTo(MIB / 4)));
+        for (List<RaftGroup> all : groups.values()) {
+            for (int i = 0; i < 4; i++) {
+                QuotaUse use = all.get(i).sessionQuota();
+                assertThat(use.usedBytes()).isEqualTo(uses.get(i).usedBytes());
+                assertThat(use.quotaBytes()).isBetween(1L, uses.get(i).quotaBytes());
+            }
+        }
         long before = count(group);
         assertThat(hoard(group, sessions.get(0), 60, 1)).isInstanceOf(NotDone.class);
         assertThat(hoard(group, sessions.get(0), 1, 1)).as("a retry").isNull();
         assertThat(count(group)).isEqualTo(before);
+    }
+
+    @Test
+    void idleSessionsOfManyGroupsDoNotLimitABusySession() throws IOException {
+        RaftGroup group = openAll(40);
+        for (int i = 0; i < 55; i++) {
+            groups.get(N1).stream().map(RaftGroup::openSession).toList().forEach(this::await);
+        }
+        SessionId session = await(group.openSession()).id();
+        for (int sequence = 1; sequence <= 100; sequence++) {
+            assertThat(hoard(group, session, sequence, 1000)).isNull();
+        }
+        assertThat(usesOf(groups.get(N1))).allMatch(use -> use.quotaBytes() == 0);
     }
 
     @Test
@@ -187,7 +211,7 @@ class SessionQuotaSimulationTest {
             Throwable unused = hoard(group, session, sequence, 256 << 10);
             pass(20);
         }
-        assertThat(group.sessionQuota().quotaBytes()).isEqualTo(MIB);
+        assertThat(group.sessionQuota().quotaBytes()).isEqualTo(MIB / 8 * 7);
     }
 
     private RaftGroup restartWithoutThird(boolean forgetsIt) throws IOException {
@@ -222,7 +246,7 @@ class SessionQuotaSimulationTest {
         pass(1000);
         assertThat(groups.get(N3).get(0).status().fault()).isNull();
         assertThat(groups.get(N3).get(0).sessionQuota()).isEqualTo(group.sessionQuota());
-        assertThat(group.sessionQuota().quotaBytes()).isEqualTo(MIB);
+        assertThat(group.sessionQuota().quotaBytes()).isEqualTo(MIB / 8 * 7);
     }
 
     @Test
@@ -249,7 +273,7 @@ class SessionQuotaSimulationTest {
                 .extracting(ILoggingEvent::getFormattedMessage)
                 .singleElement()
                 .asString()
-                .contains("Member n3 ", "(4194304 bytes)", "group g0 to 1048576 bytes");
+                .contains("Member n3 ", "(4194304 bytes)", "group g0 to 917504 bytes");
     }
 
     @Test
