@@ -634,6 +634,31 @@ public final class RaftCore {
         return roles.fault() == null ? state.commits.applyingBytes() : 0;
     }
 
+    /** Sets how much more of the host's log this replica may take. The last entry may exceed it. */
+    public void allowLogBytes(long bytes) {
+        state.disk.allow(bytes);
+    }
+
+    /** Returns whether {@link #allowLogBytes} is used up. A leader then refuses proposals. */
+    public boolean isLogShareUsed() {
+        return state.disk.isShareUsed();
+    }
+
+    /** Sets whether a drain may start a snapshot, which it may by default. */
+    public void allowSnapshot(boolean allowed) {
+        state.snapshotTaker.setTurn(allowed);
+    }
+
+    /** Returns whether the last drain would have started a snapshot if that had been allowed. */
+    public boolean awaitsSnapshotTurn() {
+        return roles.fault() == null && state.snapshotTaker.awaitsTurn();
+    }
+
+    /** Returns whether a caller, a peer or a log that is short of space waits for a snapshot. */
+    public boolean isSnapshotRequested() {
+        return state.snapshotTaker.isRequested();
+    }
+
     /** Limits {@link #applyingBytes} from the next drain on, except for loaded entries. */
     public void limitApplyingBytes(long bytes) {
         state.commits.limitMemory(bytes);

@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  *   core-n         further core loops; a group stays on one
  *   log            appends and syncs for all groups
  *   read           reads uncached entries and outgoing snapshot chunks
- *   snapshot-n     writes local snapshots; a group stays on one
+ *   snapshot-n     writes local snapshots; runs one task of a group at a time
  *   receive        stores incoming snapshot chunks
  *   end            the completion loop, for results not from the local state machine
  *   callbacks      started on demand, for callbacks that the application's executor rejects
@@ -245,6 +245,9 @@ public final class HostRuntime {
                                 sessions,
                                 listener,
                                 parts.options()::applyChanges));
+        resources.add(
+                new StoredResources(
+                        store, sessions, hostLoops.first().snapshotTurns(), open.values()));
         optionChanger =
                 new OptionChanger(
                         parts.options(),

@@ -138,7 +138,9 @@ final class LogEventRouter implements GroupCommitWriter.Listener {
         boolean changed = (now == LogRoom.DISK_FULL) != (space == LogRoom.DISK_FULL);
         space = now;
         diskFull = cause;
-        loops.all().forEach(each -> each.post(() -> each.replicas().spaceChanged(now, cause)));
+        // If the groups have shares of the log, each stops at its own.
+        LogRoom room = now == LogRoom.AT_BOUND && store.limitBytes() > 0 ? LogRoom.ENOUGH : now;
+        loops.all().forEach(each -> each.post(() -> each.replicas().spaceChanged(room, cause)));
         if (changed) {
             loops.first()
                     .post(

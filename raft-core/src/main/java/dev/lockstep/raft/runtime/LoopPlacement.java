@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.runtime.apply.ApplyLoops;
 import dev.lockstep.raft.runtime.apply.ApplyQueue;
 import dev.lockstep.raft.runtime.loop.GroupTasks;
+import dev.lockstep.raft.runtime.loop.SerialPool;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.spi.EventLoop;
 import java.util.HashMap;
@@ -22,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
 final class LoopPlacement {
     private final List<CoreLoop> coreLoops;
     private final ApplyLoops applyLoops;
-    private final List<EventLoop> snapshotLoops;
+    private final SerialPool snapshotLoops;
     private final Map<GroupId, Assignment> assignments = new HashMap<>();
 
     /** Releases that are waiting for a group's queued work. */
@@ -58,7 +59,7 @@ final class LoopPlacement {
     LoopPlacement(List<CoreLoop> coreLoops, ApplyLoops applyLoops, List<EventLoop> snapshotLoops) {
         this.coreLoops = coreLoops;
         this.applyLoops = applyLoops;
-        this.snapshotLoops = List.copyOf(snapshotLoops);
+        this.snapshotLoops = new SerialPool(snapshotLoops);
     }
 
     /** Returns the group's loops, assigning them if necessary. {@link #release} must follow. */
@@ -69,8 +70,7 @@ final class LoopPlacement {
                     new Assignment(
                             coreLoops.get(placed % coreLoops.size()),
                             applyLoops.queue(group),
-                            new GroupTasks(
-                                    snapshotLoops.get(placed % snapshotLoops.size())::execute));
+                            new GroupTasks(snapshotLoops.newLane()));
             placed = (placed + 1) & Integer.MAX_VALUE;
             assignments.put(group, assignment);
         }

@@ -216,6 +216,32 @@ public interface LogStore extends AutoCloseable {
     }
 
     /**
+     * Returns the space that the groups share, or 0 (the default) if the store does not account for
+     * it. With a limit, the host applies {@link FairShare#STORED} instead of {@link #isFull}: a
+     * replica that holds too much takes no entries until it is compacted. The store must then keep
+     * reclaiming the space of other groups. Must be thread-safe, cheap and not block.
+     */
+    default long limitBytes() {
+        return 0;
+    }
+
+    /**
+     * Returns how much of {@link #limitBytes} is used, including space that is not reclaimed yet.
+     * Must be thread-safe, cheap and not block. The default is 0.
+     */
+    default long usedBytes() {
+        return 0;
+    }
+
+    /**
+     * Returns a group's {@link StoredReplica#bytes}, or 0 (the default) if it has no replica. Must
+     * be thread-safe and not block.
+     */
+    default long usedBytes(GroupId group) {
+        return 0;
+    }
+
+    /**
      * Returns whether another {@link #sync} is needed to reclaim more space. The host then syncs
      * soon even without appends, which a full log would otherwise wait for in vain. Called on the
      * log thread. The default returns {@code false}.

@@ -21,6 +21,9 @@ public final class DurabilityTracker {
     private LogRoom space = LogRoom.ENOUGH;
     private boolean withholdsEntries;
 
+    /** How much more of the host's log this replica may take. */
+    private long allowanceBytes = Long.MAX_VALUE;
+
     public DurabilityTracker(TermState terms, LogView log) {
         this.terms = terms;
         this.log = log;
@@ -30,9 +33,22 @@ public final class DurabilityTracker {
         return durableIndex;
     }
 
-    /** Returns the host's free-space status for the log. */
-    public LogRoom space() {
-        return space;
+    /** Returns whether the log is at its size limit, or this replica has used its share of it. */
+    public boolean isAtLimit() {
+        return space == LogRoom.AT_BOUND || isShareUsed();
+    }
+
+    public boolean isShareUsed() {
+        return allowanceBytes <= 0;
+    }
+
+    public void allow(long bytes) {
+        allowanceBytes = bytes;
+    }
+
+    /** Counts a new entry against the replica's share of the log. */
+    public void appended(long bytes) {
+        allowanceBytes -= bytes;
     }
 
     /** Returns whether the disk is too full for entries. Terms and votes can still be persisted. */

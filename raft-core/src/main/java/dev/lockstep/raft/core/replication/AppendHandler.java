@@ -137,6 +137,7 @@ public final class AppendHandler {
                 return false;
             }
             log.append(entry);
+            disk.appended(entry.weightBytes());
         }
         return true;
     }

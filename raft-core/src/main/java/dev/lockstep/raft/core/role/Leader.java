@@ -35,7 +35,6 @@ import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Fault;
-import dev.lockstep.raft.model.LogRoom;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
@@ -496,7 +495,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
 
     private boolean isOverloadedBy(long weight) {
         long unapplied = state.commits.unappliedBytes();
-        return state.disk.space() == LogRoom.AT_BOUND
+        return state.disk.isAtLimit()
                 || BacklogLimits.areExceeded(
                         state.env.options(), uncommittedBytes, unapplied, weight);
     }
@@ -508,6 +507,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
                 new Entry(
                         state.terms.current(), state.log.lastIndex() + 1, kind, timestamp, payload);
         state.log.append(entry);
+        state.disk.appended(entry.weightBytes());
         uncommittedBytes += entry.weightBytes();
         int every = state.env.options().compareStateEvery();
         if (every > 0 && entry.index() % every == 0 && kind != EntryKind.COMPARE_STATE) {
@@ -518,7 +518,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
 
     @Override
     public void onCompareStates() {
-        if (!defersProposals() && !state.disk.isFull() && state.disk.space() != LogRoom.AT_BOUND) {
+        if (!defersProposals() && !state.disk.isFull() && !state.disk.isAtLimit()) {
             append(EntryKind.COMPARE_STATE, Payload.of(1));
         }
     }

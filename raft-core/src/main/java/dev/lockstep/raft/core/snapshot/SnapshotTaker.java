@@ -46,6 +46,11 @@ public final class SnapshotTaker {
     /** Whether the last compaction left entries for a follower. */
     private boolean retaining;
 
+    /** Whether the host lets this replica capture its state now. */
+    private boolean hasTurn = true;
+
+    private boolean awaitsTurn;
+
     public SnapshotTaker(
             Environment env,
             TermState terms,
@@ -73,7 +78,21 @@ public final class SnapshotTaker {
 
     /** Returns whether no snapshot is requested. */
     public boolean isIdle() {
-        return !wanted && !stateWanted;
+        return !wanted && !stateWanted && !awaitsTurn;
+    }
+
+    /** Returns whether a snapshot was requested, rather than due by the size of the log. */
+    public boolean isRequested() {
+        return wanted || stateWanted;
+    }
+
+    public void setTurn(boolean granted) {
+        hasTurn = granted;
+    }
+
+    /** Returns whether the last {@link #takeIfDue} lacked only its turn. */
+    public boolean awaitsTurn() {
+        return awaitsTurn;
     }
 
     public void request() {
@@ -115,6 +134,7 @@ public final class SnapshotTaker {
             compactLog(snapshots.newestIndex());
             snapshots.dropOld(retention.oldestSnapshotNeeded());
         }
+        awaitsTurn = false;
         long index = commits.dispatched();
         boolean withState = stateWanted && reachesDurableState(index);
         boolean due = wanted || withState || isEnough(index);
@@ -122,13 +142,18 @@ public final class SnapshotTaker {
         if (!due || snapshots.isTaking() || !terms.isDurable()) {
             return;
         }
-        wanted = false;
         if (index <= snapshots.newestIndex() && !withState) {
+            wanted = false;
             if (dropTail) {
                 compactLog(snapshots.newestIndex());
             }
             return;
         }
+        if (!hasTurn) {
+            awaitsTurn = true;
+            return;
+        }
+        wanted = false;
         LogPosition position = log.positionAt(index);
         snapshots.setTaking(position);
         compaction.taking(index);

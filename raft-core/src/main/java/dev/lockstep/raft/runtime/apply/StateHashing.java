@@ -12,23 +12,29 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
  * Runs a replica's {@link StateHasher}: the capture on the apply queue, and the hash on another
- * thread. One runs at a time, within the replica's {@link HashBudget}. A request that comes too
- * early is served later if no entry has followed it, so the last one of a replayed log counts.
+ * thread. One runs at a time, within the replica's {@link HashBudget} and the host's {@link
+ * CaptureTurns}. A request that comes too early is served later if no entry has followed it, so the
+ * last one of a replayed log counts.
  *
  * <p>Confined to the apply queue unless noted.
  */
 public final class StateHashing {
     private static final Logger LOG = Loggers.of(StateHashing.class);
 
+    /** More than for snapshots, because a busy group that must wait misses its comparison. */
+    public static final int MAX_CAPTURES = 8;
+
     private final StateHasher hasher;
     private final Applier applier;
     private final Executor worker;
     private final ObjLongConsumer<Runnable> timer;
     private final HashBudget hostBudget;
+    private final CaptureTurns turns;
     private final HashBudget ownBudget = HashBudget.ofReplica();
     private final Clock clock;
     private final GroupLogger log;
@@ -39,11 +45,17 @@ public final class StateHashing {
 
     private volatile long lastCostNanos;
 
-    /** Whether a hash is running, or waits for the budget. */
+    /** Whether a hash is running, or waits for the budget or its turn. */
     private volatile boolean busy;
 
     /** The index of the request that waits, or 0. */
     private long postponedIndex;
+
+    /** The turn that the waiting request has asked for. */
+    private CaptureTurns.@Nullable Turn nextTurn;
+
+    /** Whether a request was dropped while it waited for its turn, since {@link #takeMissed}. */
+    private volatile boolean missed;
 
     private volatile boolean hasWarned;
 
@@ -59,6 +71,7 @@ public final class StateHashing {
             Executor worker,
             ObjLongConsumer<Runnable> timer,
             HashBudget hostBudget,
+            CaptureTurns turns,
             Clock clock,
             GroupLogger log,
             Consumer<StateHash> hashed) {
@@ -67,6 +80,7 @@ public final class StateHashing {
         this.worker = worker;
         this.timer = timer;
         this.hostBudget = hostBudget;
+        this.turns = turns;
         this.clock = clock;
         this.log = log;
         this.hashed = hashed;
@@ -75,6 +89,13 @@ public final class StateHashing {
     /** Returns whether a request would have to wait for an earlier one. Thread-safe. */
     public boolean isBusy() {
         return busy;
+    }
+
+    /** Returns whether other groups' hashes have displaced one since the last call. Thread-safe. */
+    public boolean takeMissed() {
+        boolean result = missed;
+        missed = false;
+        return result;
     }
 
     /**
@@ -101,19 +122,32 @@ public final class StateHashing {
             timer.accept(() -> applier.afterAll(this::resume), delayNanos);
             return;
         }
+        CaptureTurns.Turn turn =
+                nextTurn != null
+                        ? nextTurn
+                        : turns.newTurn(this, timer, () -> applier.afterAll(this::resume));
+        if (!turn.request(false)) {
+            nextTurn = turn;
+            postponedIndex = index;
+            return;
+        }
+        nextTurn = null;
+        turn.captured();
         try {
             StateHash library = applier.state().hash(OptionalLong.empty());
             LongSupplier captured = hasher.capture();
             long captureNanos = clock.nanoTime() - startNanos;
-            worker.execute(() -> compute(library, captured, captureNanos));
+            worker.execute(() -> compute(library, captured, captureNanos, turn));
         } catch (Throwable e) { // as for a snapshot, no state has changed
+            turn.end();
             warn(e);
             finish(clock.nanoTime() - startNanos);
         }
     }
 
     /** Runs on the worker. */
-    private void compute(StateHash library, LongSupplier captured, long captureNanos) {
+    private void compute(
+            StateHash library, LongSupplier captured, long captureNanos, CaptureTurns.Turn turn) {
         long startNanos = clock.nanoTime();
         try {
             if (applier.isRunning()) {
@@ -122,6 +156,7 @@ public final class StateHashing {
         } catch (Throwable e) {
             warn(e);
         }
+        turn.end();
         finish(captureNanos + clock.nanoTime() - startNanos);
     }
 
@@ -140,6 +175,10 @@ public final class StateHashing {
         if (index != 0 && applier.isRunning() && index == applier.appliedIndex()) {
             applier.longStepStarted();
             request();
+        } else if (nextTurn != null) {
+            missed = true;
+            nextTurn.end();
+            nextTurn = null;
         }
     }
 

@@ -4,6 +4,7 @@ import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.ReplicaId;
 import java.util.List;
@@ -11,10 +12,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Slows the leader of a follower that is short of memory. The follower drops appends as if the
- * network had lost them, so the leader's window fills while heartbeats continue.
+ * Slows the leader of a follower that is short of memory or has used its {@link LogShare}. The
+ * follower drops appends as if the network had lost them, so the leader's window fills while
+ * heartbeats continue.
  *
- * <p>Once there is memory, the core is given two empty appends that the leader could have sent. It
+ * <p>Once they fit, the core is given two empty appends that the leader could have sent. It
  * acknowledges the position before the dropped entries and rejects the one after them. A probing
  * leader resumes on the first response, and a pipelining one on the second, so neither waits for
  * its retransmission timeout. Confined to the core loop.
@@ -30,7 +32,8 @@ final class AppendThrottle {
             LogPosition previous,
             LogPosition last,
             long commit,
-            long bytes) {}
+            long bytes,
+            boolean restoresService) {}
 
     AppendThrottle(RaftCore core, ReplicaMemory memory) {
         this.core = core;
@@ -52,11 +55,19 @@ final class AppendThrottle {
             return false;
         }
         long bytes = 0;
+        boolean onlyProtocol = true;
         for (int i = 0; i < entries.size(); i++) {
+            EntryKind kind = entries.get(i).kind();
+            onlyProtocol &= kind == EntryKind.NO_OP || kind == EntryKind.CONFIGURATION;
             bytes += entries.get(i).weightBytes();
         }
+        // A new leader serves no reads until it has committed the entries that it inherited.
+        boolean isInherited =
+                append.previous().term() < append.term()
+                        && append.commit() <= append.previous().index();
+        boolean restoresService = onlyProtocol || isInherited;
         dropped =
-                memory.mayReceive(bytes)
+                fits(bytes, restoresService)
                         ? null
                         : new Dropped(
                                 from,
@@ -64,8 +75,18 @@ final class AppendThrottle {
                                 append.previous(),
                                 last.position(),
                                 append.commit(),
-                                bytes);
+                                bytes,
+                                restoresService);
         return dropped != null;
+    }
+
+    /**
+     * A replica without committed entries cannot free any log, and its entries may commit only with
+     * later ones. It takes them, and the leader's limit on uncommitted entries bounds the excess.
+     */
+    private boolean fits(long bytes, boolean restoresService) {
+        return (!core.isLogShareUsed() || restoresService || core.commitIndex() < core.firstIndex())
+                && memory.mayReceive(bytes);
     }
 
     private boolean holds(long term, long index) {
@@ -84,7 +105,7 @@ final class AppendThrottle {
         }
         if (missing.term() != core.term() || !missing.leader().equals(core.leader())) {
             dropped = null;
-        } else if (memory.mayReceive(missing.bytes())) {
+        } else if (fits(missing.bytes(), missing.restoresService())) {
             dropped = null;
             step.accept(emptyAppend(missing, missing.previous()));
             step.accept(emptyAppend(missing, missing.last()));

@@ -4,6 +4,7 @@ import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.runtime.apply.StateHashing;
+import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
@@ -15,16 +16,18 @@ final class ComparisonSchedule {
     private final RaftCore core;
     private final StateHashing hashing;
     private final Consumer<Event> step;
+    private final long seed;
 
     /** The index of the latest request, or 0 if it may have missed a replica. */
     private long requestedIndex;
 
     private long dueNanos = RaftCore.NO_DEADLINE;
 
-    ComparisonSchedule(RaftCore core, StateHashing hashing, Consumer<Event> step) {
+    ComparisonSchedule(RaftCore core, StateHashing hashing, Consumer<Event> step, long seed) {
         this.core = core;
         this.hashing = hashing;
         this.step = step;
+        this.seed = seed;
     }
 
     /** The peer may have restarted from a snapshot, or its report may have been lost. */
@@ -43,6 +46,10 @@ final class ComparisonSchedule {
             dueNanos = RaftCore.NO_DEADLINE;
         } else if (dueNanos == RaftCore.NO_DEADLINE) {
             dueNanos = Math.max(soonestNanos, hashing.reserve(nowNanos));
+            if (hashing.takeMissed()) { // or the same groups would ask together every time
+                SplittableRandom random = new SplittableRandom(seed ^ nowNanos);
+                dueNanos += random.nextLong(options.electionTimeout().toNanos());
+            }
         } else if (dueNanos <= nowNanos) {
             long lastIndex = core.lastIndex();
             if (!hashing.isBusy()) {

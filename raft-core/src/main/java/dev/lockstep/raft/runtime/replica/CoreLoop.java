@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.apply.ApplyWakeups;
+import dev.lockstep.raft.runtime.apply.CaptureTurns;
 import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
 import dev.lockstep.raft.runtime.log.FaultRecorder;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
@@ -268,6 +269,11 @@ public final class CoreLoop implements CoreScheduler {
 
     SharedAccounts shared() {
         return shared;
+    }
+
+    /** Returns the host's turns for taking a snapshot. */
+    public CaptureTurns snapshotTurns() {
+        return shared.snapshots().captures();
     }
 
     public Prefetcher prefetcher() {

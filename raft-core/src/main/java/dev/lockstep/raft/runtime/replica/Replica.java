@@ -120,6 +120,9 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
     /** Null until this replica has deferred an append. */
     private @Nullable DeferralTimer deferralTimer;
 
+    /** Null unless this replica is near its share of the log. */
+    private @Nullable LogShare logShare;
+
     private boolean closed;
 
     // The latest reading of both clocks.
@@ -151,6 +154,7 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
             RaftListener listener) {
         this.key = group.key();
         this.core = core;
+        core.allowSnapshot(false);
         core.readiness().opened(core.last().index());
         this.memory = new ReplicaMemory(core, loop, handle.turn());
         this.loop = loop;
@@ -217,11 +221,12 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
                             snapshotLoop,
                             loop.threadSafeTimer,
                             loop.shared().hashing(),
+                            loop.shared().hashTurns(),
                             loop.clock(),
                             handle.log(),
                             applyTracker::hashed);
             applier.hashWith(hashing);
-            comparisons = new ComparisonSchedule(core, hashing, this::step);
+            comparisons = new ComparisonSchedule(core, hashing, this::step, key);
         }
         this.snapshots =
                 new ReplicaSnapshots(
@@ -664,6 +669,7 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         long now = clockNanos;
         effects.startDrain(now);
         followLogTime(now, clockWallMillis);
+        logShare = LogShare.update(logShare, this, store, now);
         messages.resumeAppends();
         memory.beforeDrain();
         reportBusy(now);
@@ -671,6 +677,7 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         // A subscriber on a follower's host may wait for any entry.
         core.mayDeferAppends(loop.hasManyWrites(now) && !applier.publishesEvents());
         offerAndRunEffects(now);
+        snapshotInTurn();
         if (core.commitIndex() > applyTracker.submittedIndex() || memory.awaitsStateMachine()) {
             applyTracker.awaitSubmitted();
         }
@@ -746,6 +753,19 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
             haltOnBug(e);
         }
         runEffects();
+    }
+
+    /** Lets the core take a snapshot that is due, once the host has a writer for it. */
+    private void snapshotInTurn() {
+        if (core.awaitsSnapshotTurn()) {
+            if (!snapshots.requestTurn(core.isSnapshotRequested())) {
+                return;
+            }
+            core.allowSnapshot(true);
+            runEffects();
+            core.allowSnapshot(false);
+        }
+        snapshots.cancelTurn();
     }
 
     private void runEffects() {

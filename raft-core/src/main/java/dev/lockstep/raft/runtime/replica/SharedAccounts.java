@@ -1,6 +1,8 @@
 package dev.lockstep.raft.runtime.replica;
 
+import dev.lockstep.raft.runtime.apply.CaptureTurns;
 import dev.lockstep.raft.runtime.apply.HashBudget;
+import dev.lockstep.raft.runtime.apply.StateHashing;
 import dev.lockstep.raft.runtime.snapshot.SnapshotMemory;
 import dev.lockstep.raft.runtime.subscription.EventMemory;
 import dev.lockstep.raft.spi.MemoryBudget;
@@ -15,12 +17,14 @@ record SharedAccounts(
         EventMemory events,
         SnapshotMemory snapshots,
         MemoryBudget.Account heldMessages,
-        HashBudget hashing) {
+        HashBudget hashing,
+        CaptureTurns hashTurns) {
     SharedAccounts(MemoryBudget budget) {
         this(
                 new EventMemory(budget),
                 new SnapshotMemory(budget),
                 budget.account(MemoryUse.OUTGOING),
-                HashBudget.ofHost());
+                HashBudget.ofHost(),
+                new CaptureTurns(StateHashing.MAX_CAPTURES));
     }
 }

@@ -13,6 +13,7 @@ import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.apply.ApplyFaults;
+import dev.lockstep.raft.runtime.apply.CaptureTurns;
 import dev.lockstep.raft.runtime.apply.CapturedState;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
@@ -30,7 +31,7 @@ import org.slf4j.Logger;
 /**
  * Runs a core's snapshot tasks: takes, restores and deletes snapshots, and delegates transfers to
  * {@link ChunkReader} and {@link ChunkTransfer}. Called on the core loop. State is captured and
- * restored on the apply thread, and written on the group's snapshot loop.
+ * restored on the apply thread, and written on a snapshot loop.
  */
 public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private static final Logger LOG = Loggers.of(ReplicaSnapshots.class);
@@ -48,6 +49,12 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private final RaftListener listener;
     private @Nullable Helpers helpers;
     private long newest;
+
+    /** The turn for the next snapshot, from its request until the core takes that snapshot. */
+    private CaptureTurns.@Nullable Turn nextTurn;
+
+    /** The turn of the snapshot whose capture may still be queued. */
+    private volatile CaptureTurns.@Nullable Turn capturing;
 
     /** The highest index of a snapshot that was lost and not replaced, or -1. */
     private long lostIndex = -1;
@@ -204,6 +211,11 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     /** Fails the waiters and cancels queued work, because the replica has closed or halted. */
     public void failAll(NotDone cause) {
         ended = true;
+        cancelTurn();
+        CaptureTurns.Turn queued = capturing;
+        if (queued != null) {
+            queued.cancel();
+        }
         helpers().chunks.close();
         helpers().reader.close();
         helpers().waiters.failAll(cause);
@@ -212,15 +224,58 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
 
     // ---- taking ----
 
+    /**
+     * Returns whether the replica may capture its state now. If not, it gets a turn on the core
+     * loop as soon as it may.
+     */
+    public boolean requestTurn(boolean isAwaited) {
+        if (nextTurn == null) {
+            nextTurn = newTurn();
+        }
+        return nextTurn.request(isAwaited);
+    }
+
+    /** Gives up a turn that the core has not used. */
+    public void cancelTurn() {
+        if (nextTurn != null) {
+            nextTurn.end();
+            nextTurn = null;
+        }
+    }
+
+    private CaptureTurns.Turn newTurn() {
+        return memory.captures()
+                .newTurn(
+                        group,
+                        (task, nanos) -> replica.post(() -> replica.runAfter(task, nanos)),
+                        () -> replica.post(() -> {}));
+    }
+
     @Override
     public void take(SnapshotTask.Take task) {
+        // A witness stores its leader's position without waiting for a turn.
+        CaptureTurns.Turn turn = nextTurn != null ? nextTurn : newTurn();
+        nextTurn = null;
+        capturing = turn;
         applier.capture(
                 task.meta().byReference(),
                 state -> {
+                    turn.captured();
+                    capturing = null;
                     memory.writes.charge(state.replicated().size());
-                    writeLoop.execute(() -> write(task.meta(), state));
+                    writeLoop.execute(
+                            () -> {
+                                try {
+                                    write(task.meta(), state);
+                                } finally {
+                                    turn.end();
+                                }
+                            });
                 },
-                cause -> replica.post(() -> failed(task.meta(), cause)));
+                cause -> {
+                    turn.end();
+                    replica.post(() -> failed(task.meta(), cause));
+                });
     }
 
     private void write(SnapshotMeta meta, CapturedState state) {

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.snapshot;
 
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.runtime.apply.CaptureTurns;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 import java.util.Map;
@@ -10,6 +11,11 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class SnapshotMemory {
     /** The buffers for reading or writing one file: 256 KiB in the store, and a frame of 64 KiB. */
     static final int FILE_BYTES = 320 << 10;
+
+    /** One for each of a host's two writers, and one that keeps them from waiting for a capture. */
+    private static final int MAX_CAPTURES = 3;
+
+    private final CaptureTurns captures = new CaptureTurns(MAX_CAPTURES);
 
     /** Outgoing chunks, from their read until the transport has them. */
     final MemoryQueue chunks;
@@ -34,6 +40,11 @@ public final class SnapshotMemory {
         this.verifications = new MemoryQueue(newAccount());
         this.writes = newAccount();
         this.inflations = newAccount();
+    }
+
+    /** Returns the turns for holding a copy of the state, which no account can measure. */
+    public CaptureTurns captures() {
+        return captures;
     }
 
     /**

@@ -16,6 +16,9 @@ public final class LiveBytes {
 
     private final IndexFile indexFile;
 
+    private long addedBytes;
+    private long removedBytes;
+
     /** Creates the counts for indexes that stay on the heap. */
     public LiveBytes() {
         this(new IndexFile(null));
@@ -47,6 +50,7 @@ public final class LiveBytes {
         }
         last.entries++;
         last.bytes += bytes;
+        addedBytes += bytes;
     }
 
     void remove(long place, int bytes) {
@@ -61,6 +65,7 @@ public final class LiveBytes {
         assert live.entries >= entries : FileNames.segment(segment) + " has too few entries";
         live.entries -= entries;
         live.bytes -= bytes;
+        removedBytes += bytes;
         if (live.entries == 0) {
             bySegment.remove(segment);
         }
@@ -74,6 +79,16 @@ public final class LiveBytes {
 
     boolean anyIsLost() {
         return bySegment.containsKey(RecordLocation.segment(RecordLocation.LOST));
+    }
+
+    /** Returns the live bytes of all segments. */
+    public long total() {
+        return addedBytes - removedBytes;
+    }
+
+    /** Returns the bytes of all records that have been dropped or replaced by a copy. */
+    public long removed() {
+        return removedBytes;
     }
 
     public long in(long segment) {

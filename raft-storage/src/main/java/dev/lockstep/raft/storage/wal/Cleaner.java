@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.storage.format.Blocks;
 import dev.lockstep.raft.storage.index.CorruptSegments;
 import dev.lockstep.raft.storage.index.EntryIndex;
 import dev.lockstep.raft.storage.index.EntryReader;
@@ -36,6 +37,9 @@ import org.slf4j.Logger;
  *
  * <p>To limit write amplification, only segments with little live data are cleaned. To limit
  * latency, each sync copies a small amount. Runs on the log writer thread.
+ *
+ * <p>A group that cannot compact keeps most of the log live, and pins the dead records of the
+ * others behind its own. Then a <em>sweep</em> cleans all segments, however much of them is live.
  */
 final class Cleaner {
     private static final Logger LOG = Loggers.of(Cleaner.class);
@@ -101,6 +105,26 @@ final class Cleaner {
     /** Copies that are written but not yet known to be durable. */
     private final List<Copy> copies = new ArrayList<>();
 
+    /** The last segment of the latest sweep. */
+    private long sweepEnd;
+
+    /** The padding of the replicas' batches so far, estimated as one block per sync. */
+    private long paddingBytes;
+
+    /** Whether a replica has written since the last sync. */
+    private boolean hasAppended;
+
+    /** Whether a group other than one with most of the entries has written to a short log. */
+    private boolean othersNeedSpace;
+
+    private long relocatedBytes;
+
+    /** The value of {@link #deadBytesEver} when the latest sweep began. */
+    private long sweptBytes;
+
+    /** The bytes copied since a segment was last freed, whose originals still take space. */
+    private long duplicateBytes;
+
     private record Copy(EntryIndex index, LogPosition entry, long place, int length) {}
 
     Cleaner(
@@ -117,6 +141,52 @@ final class Cleaner {
         this.bound = bound;
         this.corruptSegments = corruptSegments;
         this.fullStepBytes = (int) Math.min(MAX_FULL_STEP_BYTES, bound.segmentBytes());
+        this.sweptBytes = -segments.bytes(); // any part of a recovered log may be dead
+    }
+
+    /** Returns the space in use. Copies take reserved space until their originals are freed. */
+    long usedBytes() {
+        return Math.max(
+                0,
+                segments.bytes()
+                        - writer.unwrittenBytes()
+                        - Math.min(duplicateBytes, bound.segmentBytes()));
+    }
+
+    /** Notes a replica's write. A group that holds most entries gains more from a snapshot. */
+    void appended(ReplicaLog replica) {
+        hasAppended = true;
+        othersNeedSpace = othersNeedSpace || replica.index().bytes() <= replicas.live().total() / 2;
+    }
+
+    void segmentFreed() {
+        duplicateBytes = 0;
+    }
+
+    /**
+     * Starts a sweep if the log is short of space and that would double the free space. Only space
+     * that died since the last sweep counts, because copies have overhead that no sweep removes.
+     */
+    void sweepIfDue() {
+        paddingBytes += hasAppended ? Blocks.BYTES : 0;
+        hasAppended = false;
+        othersNeedSpace &= bound.isShort(segments.bytes());
+        if (hasMore() || !othersNeedSpace) {
+            return;
+        }
+        long used = usedBytes();
+        long free = bound.sharedBytes() - used;
+        if (deadBytesEver() - sweptBytes > Math.max(0, free)
+                && used - replicas.live().total() >= Math.abs(free)) {
+            sweptBytes = deadBytesEver();
+            sweepEnd = writer.segment().sequence();
+            plan();
+        }
+    }
+
+    /** Estimates the space that the replicas have written and that is not live. */
+    private long deadBytesEver() {
+        return replicas.live().removed() - relocatedBytes + paddingBytes;
     }
 
     /** Selects the segments worth cleaning. Call it after entries were dropped. */
@@ -129,7 +199,7 @@ final class Cleaner {
         for (Segment segment : segments.before(Math.min(plannedIn, corruptSegments.firstKept()))) {
             freed += segment.fileBytes();
             live += replicas.live().in(segment.sequence());
-            if (live <= freed / part) {
+            if (live <= freed / part || segment.sequence() <= sweepEnd) {
                 last = segment.sequence();
             }
         }
@@ -196,6 +266,7 @@ final class Cleaner {
                     return; // retried when space is available
                 }
                 copies.add(new Copy(replica.index(), entry.position(), place, encoder.length()));
+                duplicateBytes += encoder.length();
                 bytes -= encoder.length();
                 entries--;
             }
@@ -232,7 +303,9 @@ final class Cleaner {
         boolean full = bound.isFull(used);
         boolean again = full && ++syncsSince >= SYNCS_BETWEEN_REQUESTS;
         boolean crowded = diskFull || bound.needsSnapshots(used);
-        if ((requestedIn == current && !again) || (!crowded && markedLost.isEmpty())) {
+        boolean isSweeping = hasMore() && target <= sweepEnd; // its copies fill many segments
+        if (((requestedIn == current || isSweeping) && !again)
+                || (!crowded && markedLost.isEmpty())) {
             return List.of();
         }
         requestedIn = current;
@@ -341,6 +414,7 @@ final class Cleaner {
             // If a full disk delayed the sync, the entry may have been dropped since.
             if (copy.index().contains(entry.term(), entry.index())) {
                 copy.index().relocate(entry.index(), copy.place(), copy.length());
+                relocatedBytes += copy.length();
             }
         }
         boolean any = !copies.isEmpty();

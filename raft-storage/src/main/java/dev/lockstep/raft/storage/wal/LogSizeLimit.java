@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.wal;
 
+import dev.lockstep.raft.spi.FairShare;
 import dev.lockstep.raft.storage.snapshot.SnapshotFootprint;
 
 /**
@@ -93,7 +94,17 @@ public final class LogSizeLimit {
         return used > usable() / 4 * 3 || isLowOnSpace(used);
     }
 
-    /** Returns whether new proposals should be rejected. */
+    /** Returns the space that the groups share, in whole segments. */
+    long sharedBytes() {
+        return usable() / segmentBytes * segmentBytes;
+    }
+
+    /** Returns whether the log is so large that a group may have reached its share. */
+    boolean isShort(long used) {
+        return used >= FairShare.STORED.available(0, sharedBytes());
+    }
+
+    /** Returns whether only the reserved segments are left. */
     boolean isFull(long used) {
         return used > usable();
     }

@@ -98,7 +98,7 @@ public final class SharedLog implements LogStore {
                         new SnapshotSpaceGuard(
                                 placement.disk(),
                                 bound.segmentBytes(),
-                                () -> !placement.sharesSpace() || bound.isFull(segments.bytes())));
+                                () -> !placement.sharesSpace() || bound.isShort(segments.bytes())));
         bound.setSharesSpace(placement.sharesSpace());
         this.reader = new EntryReader(disk, segments);
         CorruptSegments corruptSegments = recovery.corruptSegments();
@@ -116,6 +116,7 @@ public final class SharedLog implements LogStore {
                         corruptSegments,
                         snapshots);
         reclaimer.adjustLimit();
+        reclaimer.publishUse();
         this.appender = new ReplicaAppender(writer, reclaimer);
         this.lifecycle =
                 new ReplicaLifecycle(
@@ -189,6 +190,7 @@ public final class SharedLog implements LogStore {
         ReplicaLog replica = replicas.getForAppend(write.group());
         WriteValidator.check(replica, write);
         guard.change(() -> appender.append(replica, write));
+        reclaimer.appended(replica);
     }
 
     @Override
@@ -256,6 +258,7 @@ public final class SharedLog implements LogStore {
                     }
                     reclaimer.afterSync();
                 });
+        reclaimer.publishUse();
     }
 
     @Override
@@ -290,6 +293,22 @@ public final class SharedLog implements LogStore {
     @Override
     public boolean isFull() {
         return reclaimer.isFull();
+    }
+
+    @Override
+    public long limitBytes() {
+        return reclaimer.limitBytes();
+    }
+
+    @Override
+    public long usedBytes() {
+        return reclaimer.usedBytes();
+    }
+
+    @Override
+    public long usedBytes(GroupId group) {
+        ReplicaLog replica = replicas.find(group.key());
+        return replica == null ? 0 : replica.index().bytes();
     }
 
     @Override

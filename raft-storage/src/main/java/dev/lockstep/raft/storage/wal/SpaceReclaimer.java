@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.index.CorruptSegments;
+import dev.lockstep.raft.storage.index.ReplicaLog;
 import dev.lockstep.raft.storage.index.Replicas;
 import dev.lockstep.raft.storage.io.FileNames;
 import dev.lockstep.raft.storage.segment.Segment;
@@ -56,6 +57,8 @@ final class SpaceReclaimer {
 
     private int checks;
 
+    private volatile long usedBytes;
+
     SpaceReclaimer(
             Disk disk,
             Replicas replicas,
@@ -82,6 +85,26 @@ final class SpaceReclaimer {
         mayFree = true;
     }
 
+    /** Notes a replica's write. */
+    void appended(ReplicaLog replica) {
+        cleaner.appended(replica);
+    }
+
+    /** Updates {@link #usedBytes}. */
+    void publishUse() {
+        usedBytes = cleaner.usedBytes();
+    }
+
+    /** Returns the space in use after the last sync. Thread-safe. */
+    long usedBytes() {
+        return usedBytes;
+    }
+
+    /** Returns the space that the groups share. Thread-safe. */
+    long limitBytes() {
+        return bound.sharedBytes();
+    }
+
     /** Adjusts an automatic limit if a segment was added or freed, or the log is full. */
     void adjustLimit() {
         long used = segments.bytes();
@@ -100,6 +123,7 @@ final class SpaceReclaimer {
     /** Appends the next step of copied entries, for the coming sync to make durable. */
     void beforeSync() throws IOException {
         adjustLimit();
+        cleaner.sweepIfDue();
         cleaner.copy();
     }
 
@@ -139,7 +163,8 @@ final class SpaceReclaimer {
     }
 
     boolean isFreeing() {
-        return (moreToFree || (isFull() && cleaner.hasMore())) && diskFull() == null;
+        boolean isUrgent = cleaner.hasMore() && bound.isShort(segments.bytes());
+        return (moreToFree || isUrgent) && diskFull() == null;
     }
 
     void checkFreeSpace() throws IOException {
@@ -186,6 +211,7 @@ final class SpaceReclaimer {
                 if (freeing == null) {
                     freeing = segments.first();
                     mayReuseFreeing = segments.removeFirst();
+                    cleaner.segmentFreed();
                 }
                 free(freeing, mayReuseFreeing);
                 freeing = null;

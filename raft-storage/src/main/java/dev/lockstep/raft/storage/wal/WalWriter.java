@@ -267,6 +267,11 @@ final class WalWriter {
         return segment;
     }
 
+    /** Returns the part of the active segment that no batch has taken yet. */
+    long unwrittenBytes() {
+        return (long) (segment.blocks() - nextBlock) * Blocks.BYTES;
+    }
+
     private boolean fits(RecordEncoder record) {
         return fits(record, maxBatchBlocks);
     }

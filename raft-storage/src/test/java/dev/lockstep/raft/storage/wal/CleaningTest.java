@@ -401,7 +401,6 @@ class CleaningTest {
         while (!store.isFull()) {
             append(store, BUSY, 1, 900);
         }
-        assertThat(store.isFreeing()).as("nothing can be freed").isFalse();
         Samples.snapshot(store, BUSY, new LogPosition(1, store.replica(BUSY).lastIndex()));
         int most = segments().size();
         LogPosition last = new LogPosition(1, store.replica(BUSY).lastIndex());
@@ -424,6 +423,21 @@ class CleaningTest {
         store.close();
         try (LogStore again = open(2, 40)) {
             assertThat(Samples.log(again, QUIET)).containsExactly(entries);
+        }
+    }
+
+    @Test
+    void fullLogOfLiveEntriesStopsFreeingOnceItsPaddingIsReclaimed() throws IOException {
+        try (LogStore store = open(1, 40)) {
+            for (int i = 0; i < 2000 && (!store.isFull() || store.isFreeing()); i++) {
+                if (store.isFreeing()) {
+                    store.sync();
+                } else {
+                    append(store, i % 2 == 0 ? QUIET : BUSY, 1, 900);
+                }
+            }
+            assertThat(store.isFull()).isTrue();
+            assertThat(store.isFreeing()).isFalse();
         }
     }
 

@@ -215,6 +215,21 @@ final class WatchedLogStore implements LogStore {
     }
 
     @Override
+    public long limitBytes() {
+        return store.limitBytes();
+    }
+
+    @Override
+    public long usedBytes() {
+        return store.usedBytes();
+    }
+
+    @Override
+    public long usedBytes(GroupId group) {
+        return store.usedBytes(group);
+    }
+
+    @Override
     public boolean isFreeing() {
         return store.isFreeing();
     }

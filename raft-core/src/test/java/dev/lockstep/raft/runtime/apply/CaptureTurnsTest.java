@@ -1,0 +1,62 @@
+package dev.lockstep.raft.runtime.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.runtime.apply.CaptureTurns.Turn;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class CaptureTurnsTest {
+    private final CaptureTurns turns = new CaptureTurns(1);
+    private final ArrayDeque<Runnable> timers = new ArrayDeque<>();
+    private final List<String> granted = new ArrayList<>();
+    private final Map<String, Turn> byOwner = new HashMap<>();
+
+    private Turn request(String owner, boolean isAwaited) {
+        Turn turn =
+                turns.newTurn(owner, (task, nanos) -> timers.add(task), () -> granted.add(owner));
+        byOwner.put(owner, turn);
+        if (turn.request(isAwaited)) {
+            granted.add(owner);
+        }
+        return turn;
+    }
+
+    @Test
+    void turnOfAHungStateMachineLapsesAndCountsAgainFromItsCapture() {
+        Turn hung = request("hung", false);
+        Turn second = request("second", false);
+        request("third", false);
+        timers.remove().run();
+        assertThat(turns.holders()).containsExactly("second");
+        hung.captured();
+        second.end();
+        assertThat(turns.holders()).containsExactly("hung");
+        hung.end();
+        assertThat(turns.holders()).containsExactly("third");
+    }
+
+    @Test
+    void turnWithACopyNeitherLapsesNorIsCancelled() {
+        Turn slow = request("slow", false);
+        slow.captured();
+        request("second", false);
+        timers.remove().run();
+        slow.cancel();
+        assertThat(granted).containsExactly("slow");
+    }
+
+    @Test
+    void awaitedTurnsDoNotStarveTheOthers() {
+        List.of("a", "b", "c").forEach(owner -> request(owner, false));
+        List.of("x", "y", "z").forEach(owner -> request(owner, true));
+        for (int i = 0; i < 6; i++) {
+            byOwner.get(granted.get(i)).end();
+        }
+        assertThat(granted).containsExactly("a", "x", "b", "y", "c", "z");
+    }
+}
