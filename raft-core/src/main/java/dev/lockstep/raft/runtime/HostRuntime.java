@@ -11,6 +11,7 @@ import dev.lockstep.raft.runtime.loop.ApplicationExecutor;
 import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.loop.LoopWatch;
+import dev.lockstep.raft.runtime.loop.SerialPool;
 import dev.lockstep.raft.runtime.loop.Watchdog;
 import dev.lockstep.raft.runtime.monitor.FlightRecorder;
 import dev.lockstep.raft.runtime.monitor.GuardedListener;
@@ -81,7 +82,7 @@ public final class HostRuntime {
     private final CoreLoops hostLoops;
     private final EventLoop logLoop;
     private final EventLoop readLoop;
-    private final List<EventLoop> snapshotLoops = new ArrayList<>();
+    private final SerialPool snapshotLoops;
     private final EventLoop receiveLoop;
     private final EventLoop completionLoop;
     private final ApplyLoops applyLoops;
@@ -185,9 +186,11 @@ public final class HostRuntime {
         Workers guarded = name -> failStop.guard(workers.loop(name));
         logLoop = guarded.loop("log");
         readLoop = guarded.loop("read");
-        for (int i = 0; i < SNAPSHOT_LOOPS; i++) {
-            snapshotLoops.add(failStop.observe(workers.loop("snapshot-" + i)));
-        }
+        snapshotLoops =
+                new SerialPool(
+                        SNAPSHOT_LOOPS, i -> failStop.observe(workers.loop("snapshot-" + i)));
+        hostLoops.first().snapshotTurns().onStuck(snapshotLoops::widen);
+        hostLoops.first().hashTurns().onStuck(snapshotLoops::widen);
         receiveLoop = guarded.loop("receive");
         completionLoop = failStop.observe(workers.loop("end"));
         Executor application = parts.callbacks();
@@ -453,8 +456,9 @@ public final class HostRuntime {
         sequence.then("close", () -> scheduleReleaseTimeout(timeout.dividedBy(2)))
                 .then("log", logLoop::close)
                 .then("read", readLoop::close);
-        for (int i = 0; i < snapshotLoops.size(); i++) {
-            sequence.then("snapshot-" + i, snapshotLoops.get(i)::close);
+        snapshotLoops.stopGrowing();
+        for (int i = 0; i < snapshotLoops.loops().size(); i++) {
+            sequence.then("snapshot-" + i, snapshotLoops.loops().get(i)::close);
         }
         sequence.then("receive", receiveLoop::close);
         hostLoops.others().forEach(each -> sequence.then(each.name(), each.loop()::close));
@@ -498,7 +502,7 @@ public final class HostRuntime {
         List<EventLoop> all =
                 new ArrayList<>(List.of(logLoop, readLoop, receiveLoop, completionLoop));
         hostLoops.others().forEach(each -> all.add(each.loop()));
-        all.addAll(snapshotLoops);
+        all.addAll(snapshotLoops.loops());
         applyLoops.all().forEach(each -> all.add(each.loop()));
         return all;
     }

@@ -7,7 +7,6 @@ import dev.lockstep.raft.runtime.apply.ApplyQueue;
 import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.loop.SerialPool;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
-import dev.lockstep.raft.spi.EventLoop;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -56,10 +55,10 @@ final class LoopPlacement {
         }
     }
 
-    LoopPlacement(List<CoreLoop> coreLoops, ApplyLoops applyLoops, List<EventLoop> snapshotLoops) {
+    LoopPlacement(List<CoreLoop> coreLoops, ApplyLoops applyLoops, SerialPool snapshotLoops) {
         this.coreLoops = coreLoops;
         this.applyLoops = applyLoops;
-        this.snapshotLoops = new SerialPool(snapshotLoops);
+        this.snapshotLoops = snapshotLoops;
     }
 
     /** Returns the group's loops, assigning them if necessary. {@link #release} must follow. */

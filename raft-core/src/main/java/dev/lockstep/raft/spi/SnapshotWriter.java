@@ -34,7 +34,7 @@ public final class SnapshotWriter {
     private final byte[] frame = new byte[FRAME_HEAD_BYTES + MAX_FRAME_BYTES + Integer.BYTES];
     private int filled;
     private int section;
-    private long written;
+    private volatile long written;
 
     /**
      * Creates a writer and writes the header.
@@ -80,6 +80,11 @@ public final class SnapshotWriter {
         return new SectionStream(next.code());
     }
 
+    /** Returns how many bytes the target has received. Any thread may call this. */
+    public long writtenBytes() {
+        return written;
+    }
+
     /** Writes the trailer and returns the snapshot's ID. */
     public SnapshotId finish() throws IOException {
         flushFrame();
@@ -110,7 +115,7 @@ public final class SnapshotWriter {
     private void put(byte[] bytes, int count) throws IOException {
         file.update(bytes, 0, count);
         target.write(bytes, 0, count);
-        written += count;
+        written = writtenBytes() + count;
     }
 
     private final class SectionStream extends OutputStream {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.runtime.apply.ApplyLoops;
 import dev.lockstep.raft.runtime.apply.QueryLoops;
+import dev.lockstep.raft.runtime.loop.SerialPool;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.runtime.replica.RecordingTransport;
 import dev.lockstep.raft.spi.Clock;
@@ -28,7 +29,7 @@ class LoopPlacementTest {
                             2,
                             new QueryLoops(name -> first, 2),
                             Clock.SYSTEM),
-                    List.of(snapshots));
+                    new SerialPool(1, number -> snapshots));
 
     @Test
     void groupsAreSpreadOverTheLoops() {

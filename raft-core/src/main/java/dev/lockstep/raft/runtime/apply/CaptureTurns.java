@@ -4,7 +4,10 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,48 +15,99 @@ import org.jspecify.annotations.Nullable;
  * it captures, and ends the turn when it has released the copy. Turns are granted in order of
  * request, alternately to the groups that a caller or peer waits for and to the others.
  *
- * <p>A state machine may hang before it has captured anything. Its turn then lapses, and counts
- * again from the capture. Thread-safe.
+ * <p>A state machine may hang, before it has captured anything or while its copy is processed. Its
+ * turn then lapses, which means that it does not count. Thread-safe.
  */
 public final class CaptureTurns {
-    /** Multiplied by the number of lapsed turns, so that few pile up behind one stuck thread. */
-    private static final long LAPSE_NANOS = Duration.ofSeconds(1).toNanos();
+    private static final long CHECK_NANOS = Duration.ofSeconds(1).toNanos();
+
+    /** The checks without output after which the work on a copy counts as stuck. */
+    private static final int STUCK_CHECKS = 10;
+
+    /** Limits the stuck turns that lapse, because each keeps a copy and a thread. */
+    private static final int MAX_STUCK = 16;
 
     private final int limit;
     private final Set<Turn> awaited = new LinkedHashSet<>();
     private final Set<Turn> routine = new LinkedHashSet<>();
     private final Set<Turn> holders = new LinkedHashSet<>();
     private final Set<Turn> lapsed = new LinkedHashSet<>();
+    private final ObjLongConsumer<Runnable> timer;
+    private volatile IntConsumer onStuck = change -> {};
     private boolean lastWasAwaited;
+    private boolean isCheckScheduled;
 
-    public CaptureTurns(int limit) {
+    /**
+     * Creates the turns.
+     *
+     * @param timer runs a task after a delay in nanoseconds; called on any thread
+     */
+    public CaptureTurns(int limit, ObjLongConsumer<Runnable> timer) {
         this.limit = limit;
+        this.timer = timer;
+    }
+
+    /** Sets what receives 1 when a turn lapses with a stuck thread, and -1 when that turn ends. */
+    public void onStuck(IntConsumer listener) {
+        onStuck = listener;
     }
 
     public int limit() {
         return limit;
     }
 
-    /** Returns the owners of the turns that count against the limit. */
+    /** Returns the owners of the turns that count against the limit or hold a copy. */
     public synchronized List<Object> holders() {
-        return holders.stream().map(turn -> turn.owner).toList();
+        return Stream.concat(holders.stream(), lapsed.stream().filter(turn -> turn.hasCaptured))
+                .map(turn -> turn.owner)
+                .toList();
     }
 
     /**
      * Creates a turn for one capture.
      *
-     * @param timer runs a task after a delay in nanoseconds; called on any thread
      * @param onGrant runs on any thread when the turn is granted after a wait
      */
-    public Turn newTurn(Object owner, ObjLongConsumer<Runnable> timer, Runnable onGrant) {
-        return new Turn(owner, timer, onGrant);
+    public Turn newTurn(Object owner, Runnable onGrant) {
+        return new Turn(owner, onGrant);
     }
 
     private void grantWaiting() {
         for (Turn turn = grantNext(); turn != null; turn = grantNext()) {
-            turn.lapseLater();
             turn.onGrant.run();
         }
+        scheduleCheck();
+    }
+
+    /** Schedules the next check, while any turn is held. */
+    private void scheduleCheck() {
+        synchronized (this) {
+            if (isCheckScheduled || holders.isEmpty()) {
+                return;
+            }
+            isCheckScheduled = true;
+        }
+        timer.accept(this::check, CHECK_NANOS);
+    }
+
+    private void check() {
+        synchronized (this) {
+            isCheckScheduled = false;
+            long stuck = lapsed.stream().filter(turn -> turn.hasCaptured).count();
+            // Patience grows with each lapse, so that few pile up behind one stuck thread or disk.
+            long captureChecks = 1 + lapsed.size() - stuck;
+            long workChecks = stuck < MAX_STUCK ? STUCK_CHECKS * (1 + stuck) : Long.MAX_VALUE;
+            for (Turn turn : List.copyOf(holders)) {
+                if (turn.countIdleChecks() > (turn.hasCaptured ? workChecks : captureChecks)) {
+                    holders.remove(turn);
+                    lapsed.add(turn);
+                    if (turn.hasCaptured) {
+                        onStuck.accept(1);
+                    }
+                }
+            }
+        }
+        grantWaiting();
     }
 
     private synchronized @Nullable Turn grantNext() {
@@ -70,14 +124,18 @@ public final class CaptureTurns {
     /** One group's turn. */
     public final class Turn {
         private final Object owner;
-        private final ObjLongConsumer<Runnable> timer;
         private final Runnable onGrant;
         private volatile boolean granted;
         private boolean hasCaptured;
 
-        private Turn(Object owner, ObjLongConsumer<Runnable> timer, Runnable onGrant) {
+        /** Null until a thread works on the copy. */
+        private volatile @Nullable LongSupplier progress;
+
+        private long lastProgress;
+        private int idleChecks;
+
+        private Turn(Object owner, Runnable onGrant) {
             this.owner = owner;
-            this.timer = timer;
             this.onGrant = onGrant;
         }
 
@@ -92,17 +150,31 @@ public final class CaptureTurns {
                 if (granted) {
                     return true;
                 }
-                if (holders.size() >= limit || !awaited.isEmpty() || !routine.isEmpty()) {
+                if (holders.size() < limit && routine.isEmpty()) {
+                    grant();
+                } else {
                     routine.add(this); // so that a request never delays a turn
                     if (isAwaited) {
                         awaited.add(this);
                     }
-                    return false;
                 }
-                grant();
             }
-            lapseLater();
-            return true;
+            scheduleCheck();
+            return granted;
+        }
+
+        /** Counts one check, unless the copy waits for a thread or its output has grown. */
+        private int countIdleChecks() {
+            LongSupplier work = progress;
+            long now = work == null ? 0 : work.getAsLong();
+            idleChecks = hasCaptured && (work == null || now != lastProgress) ? 0 : idleChecks + 1;
+            lastProgress = now;
+            return idleChecks;
+        }
+
+        /** Records that a thread works on the copy. {@code output} must be thread-safe. */
+        public void working(LongSupplier output) {
+            progress = output;
         }
 
         private void grant() {
@@ -112,30 +184,15 @@ public final class CaptureTurns {
             granted = true;
         }
 
-        private void lapseLater() {
-            long delayNanos;
-            synchronized (CaptureTurns.this) {
-                delayNanos = LAPSE_NANOS * (1 + lapsed.size());
-            }
-            timer.accept(this::lapse, delayNanos);
-        }
-
-        private void lapse() {
-            synchronized (CaptureTurns.this) {
-                if (!hasCaptured && holders.remove(this)) {
-                    lapsed.add(this);
-                }
-            }
-            grantWaiting();
-        }
-
         /** Records that the owner holds a copy, until {@link #end}. */
         public void captured() {
             synchronized (CaptureTurns.this) {
                 hasCaptured = true;
+                idleChecks = 0;
                 lapsed.remove(this);
                 grant();
             }
+            scheduleCheck();
         }
 
         /** Ends the turn, unless the owner holds a copy. */
@@ -161,7 +218,9 @@ public final class CaptureTurns {
             awaited.remove(this);
             routine.remove(this);
             holders.remove(this);
-            lapsed.remove(this);
+            if (lapsed.remove(this) && hasCaptured) {
+                onStuck.accept(-1);
+            }
         }
     }
 }

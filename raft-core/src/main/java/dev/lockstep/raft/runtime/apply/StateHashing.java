@@ -125,17 +125,17 @@ public final class StateHashing {
         CaptureTurns.Turn turn =
                 nextTurn != null
                         ? nextTurn
-                        : turns.newTurn(this, timer, () -> applier.afterAll(this::resume));
+                        : turns.newTurn(this, () -> applier.afterAll(this::resume));
         if (!turn.request(false)) {
             nextTurn = turn;
             postponedIndex = index;
             return;
         }
         nextTurn = null;
-        turn.captured();
         try {
             StateHash library = applier.state().hash(OptionalLong.empty());
             LongSupplier captured = hasher.capture();
+            turn.captured();
             long captureNanos = clock.nanoTime() - startNanos;
             worker.execute(() -> compute(library, captured, captureNanos, turn));
         } catch (Throwable e) { // as for a snapshot, no state has changed
@@ -149,6 +149,7 @@ public final class StateHashing {
     private void compute(
             StateHash library, LongSupplier captured, long captureNanos, CaptureTurns.Turn turn) {
         long startNanos = clock.nanoTime();
+        turn.working(() -> 0);
         try {
             if (applier.isRunning()) {
                 hashed.accept(library.withScheme(hasher.scheme(), captured.getAsLong()));

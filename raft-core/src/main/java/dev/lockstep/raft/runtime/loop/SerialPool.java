@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.loop;
 
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.EventLoop;
 import java.util.ArrayDeque;
 import java.util.BitSet;
@@ -7,8 +8,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Runs the tasks of many lanes on a few loops. A lane's tasks run in order and one at a time, on
@@ -16,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  * turns, task by task. Thread-safe.
  */
 public final class SerialPool {
-    private final List<EventLoop> loops;
+    private static final Logger LOG = Loggers.of(SerialPool.class);
+
+    private final IntFunction<EventLoop> newLoop;
+    private final List<EventLoop> loops = new CopyOnWriteArrayList<>();
     private final BitSet busyLoops = new BitSet();
 
     /** The queued tasks of each lane that is running or ready. */
@@ -25,8 +32,58 @@ public final class SerialPool {
     /** The lanes that wait for a loop. */
     private final ArrayDeque<Lane> ready = new ArrayDeque<>();
 
-    public SerialPool(List<EventLoop> loops) {
-        this.loops = List.copyOf(loops);
+    /** How many loops may run at once. */
+    private int width;
+
+    private boolean isFixed;
+
+    /**
+     * Starts the loops.
+     *
+     * @param newLoop starts the loop with a given number
+     */
+    public SerialPool(int width, IntFunction<EventLoop> newLoop) {
+        this.width = width;
+        this.newLoop = newLoop;
+        for (int i = 0; i < width; i++) {
+            loops.add(newLoop.apply(i));
+        }
+    }
+
+    /** Returns the loops that were started, which the caller closes. */
+    public List<EventLoop> loops() {
+        return loops;
+    }
+
+    /** Keeps {@link #loops} from growing. */
+    public synchronized void stopGrowing() {
+        isFixed = true;
+    }
+
+    /** Changes the number of loops that may run, to replace one that is stuck. */
+    public void widen(int change) {
+        int loop;
+        synchronized (this) {
+            width += change;
+            if (isFixed) {
+                return;
+            }
+            if (loops.size() < width) {
+                addLoop();
+            }
+            loop = ready.isEmpty() ? -1 : takeLoop();
+        }
+        if (loop >= 0) {
+            start(loop);
+        }
+    }
+
+    private void addLoop() {
+        try {
+            loops.add(newLoop.apply(loops.size()));
+        } catch (RuntimeException | OutOfMemoryError e) {
+            LOG.warn("Cannot replace a stuck thread; raise the thread limit of this process", e);
+        }
     }
 
     /** Returns a new lane, which the pool does not retain while it is idle. */
@@ -55,8 +112,12 @@ public final class SerialPool {
         }
         tasks.put(lane, new ArrayDeque<>(List.of(task)));
         ready.add(lane);
+        return takeLoop();
+    }
+
+    private int takeLoop() {
         int loop = busyLoops.nextClearBit(0);
-        if (loop == loops.size()) {
+        if (loop == loops.size() || busyLoops.cardinality() >= width) {
             return -1;
         }
         busyLoops.set(loop);
@@ -81,7 +142,7 @@ public final class SerialPool {
     }
 
     private synchronized @Nullable Work next(int loop) {
-        Lane lane = ready.poll();
+        Lane lane = busyLoops.cardinality() > width ? null : ready.poll();
         if (lane == null) {
             busyLoops.clear(loop);
             return null;

@@ -151,7 +151,7 @@ public final class CoreLoop implements CoreScheduler {
         this.failureDetector = failureDetector.apply(this);
         this.inbound = new InboundLimiter(budget);
         CoreLoop first = this.failureDetector.loop();
-        this.shared = first == this ? new SharedAccounts(budget) : first.shared;
+        this.shared = first == this ? new SharedAccounts(budget, threadSafeTimer) : first.shared;
         this.owners = first == this ? new GroupTable<>() : first.owners;
     }
 
@@ -274,6 +274,11 @@ public final class CoreLoop implements CoreScheduler {
     /** Returns the host's turns for taking a snapshot. */
     public CaptureTurns snapshotTurns() {
         return shared.snapshots().captures();
+    }
+
+    /** Returns the host's turns for hashing a state. */
+    public CaptureTurns hashTurns() {
+        return shared.hashTurns();
     }
 
     public Prefetcher prefetcher() {

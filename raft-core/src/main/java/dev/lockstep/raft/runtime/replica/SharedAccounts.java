@@ -7,6 +7,7 @@ import dev.lockstep.raft.runtime.snapshot.SnapshotMemory;
 import dev.lockstep.raft.runtime.subscription.EventMemory;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
+import java.util.function.ObjLongConsumer;
 
 /**
  * The budgets that all groups of a host use together.
@@ -19,12 +20,12 @@ record SharedAccounts(
         MemoryBudget.Account heldMessages,
         HashBudget hashing,
         CaptureTurns hashTurns) {
-    SharedAccounts(MemoryBudget budget) {
+    SharedAccounts(MemoryBudget budget, ObjLongConsumer<Runnable> timer) {
         this(
                 new EventMemory(budget),
-                new SnapshotMemory(budget),
+                new SnapshotMemory(budget, timer),
                 budget.account(MemoryUse.OUTGOING),
                 HashBudget.ofHost(),
-                new CaptureTurns(StateHashing.MAX_CAPTURES));
+                new CaptureTurns(StateHashing.MAX_CAPTURES, timer));
     }
 }

@@ -244,11 +244,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     }
 
     private CaptureTurns.Turn newTurn() {
-        return memory.captures()
-                .newTurn(
-                        group,
-                        (task, nanos) -> replica.post(() -> replica.runAfter(task, nanos)),
-                        () -> replica.post(() -> {}));
+        return memory.captures().newTurn(group, () -> replica.post(() -> {}));
     }
 
     @Override
@@ -266,7 +262,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
                     writeLoop.execute(
                             () -> {
                                 try {
-                                    write(task.meta(), state);
+                                    write(task.meta(), state, turn);
                                 } finally {
                                     turn.end();
                                 }
@@ -278,11 +274,12 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
                 });
     }
 
-    private void write(SnapshotMeta meta, CapturedState state) {
+    private void write(SnapshotMeta meta, CapturedState state, CaptureTurns.Turn turn) {
+        turn.working(() -> 0);
         memory.writes.charge(SnapshotMemory.FILE_BYTES);
         try {
             if (isWanted() && (!meta.byReference() || syncStore(meta))) {
-                SnapshotId id = store.write(group, meta, whileWanted(state));
+                SnapshotId id = store.write(group, meta, whileWanted(state, turn));
                 log.info(LOG, "{}: snapshot {} is durable", group, id);
                 replica.post(() -> taken(meta, id));
             }
@@ -320,10 +317,11 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         }
     }
 
-    private SnapshotStore.Content whileWanted(CapturedState state) {
+    private SnapshotStore.Content whileWanted(CapturedState state, CaptureTurns.Turn turn) {
         return new SnapshotStore.Content() {
             @Override
             public void writeTo(SnapshotWriter out) throws IOException {
+                turn.working(out::writtenBytes);
                 state.writeTo(out);
             }
 

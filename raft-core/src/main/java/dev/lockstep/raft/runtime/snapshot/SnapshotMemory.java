@@ -6,6 +6,7 @@ import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.ObjLongConsumer;
 
 /** The memory that all groups of a host share for their snapshots. Thread-safe. */
 public final class SnapshotMemory {
@@ -15,7 +16,7 @@ public final class SnapshotMemory {
     /** One for each of a host's two writers, and one that keeps them from waiting for a capture. */
     private static final int MAX_CAPTURES = 3;
 
-    private final CaptureTurns captures = new CaptureTurns(MAX_CAPTURES);
+    private final CaptureTurns captures;
 
     /** Outgoing chunks, from their read until the transport has them. */
     final MemoryQueue chunks;
@@ -34,7 +35,8 @@ public final class SnapshotMemory {
     private final MemoryBudget budget;
     private final Map<NodeId, MemoryQueue> downloads = new ConcurrentHashMap<>();
 
-    public SnapshotMemory(MemoryBudget budget) {
+    public SnapshotMemory(MemoryBudget budget, ObjLongConsumer<Runnable> timer) {
+        this.captures = new CaptureTurns(MAX_CAPTURES, timer);
         this.budget = budget;
         this.chunks = new MemoryQueue(newAccount());
         this.verifications = new MemoryQueue(newAccount());

@@ -8,17 +8,17 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class CaptureTurnsTest {
-    private final CaptureTurns turns = new CaptureTurns(1);
     private final ArrayDeque<Runnable> timers = new ArrayDeque<>();
+    private final CaptureTurns turns = new CaptureTurns(1, (task, nanos) -> timers.add(task));
     private final List<String> granted = new ArrayList<>();
     private final Map<String, Turn> byOwner = new HashMap<>();
 
     private Turn request(String owner, boolean isAwaited) {
-        Turn turn =
-                turns.newTurn(owner, (task, nanos) -> timers.add(task), () -> granted.add(owner));
+        Turn turn = turns.newTurn(owner, () -> granted.add(owner));
         byOwner.put(owner, turn);
         if (turn.request(isAwaited)) {
             granted.add(owner);
@@ -26,12 +26,18 @@ class CaptureTurnsTest {
         return turn;
     }
 
+    private void check(int times) {
+        for (int i = 0; i < times; i++) {
+            timers.remove().run();
+        }
+    }
+
     @Test
     void turnOfAHungStateMachineLapsesAndCountsAgainFromItsCapture() {
         Turn hung = request("hung", false);
         Turn second = request("second", false);
         request("third", false);
-        timers.remove().run();
+        check(2);
         assertThat(turns.holders()).containsExactly("second");
         hung.captured();
         second.end();
@@ -41,11 +47,12 @@ class CaptureTurnsTest {
     }
 
     @Test
-    void turnWithACopyNeitherLapsesNorIsCancelled() {
+    void turnWhoseOutputGrowsNeitherLapsesNorIsCancelled() {
         Turn slow = request("slow", false);
         slow.captured();
+        slow.working(new AtomicLong()::incrementAndGet);
         request("second", false);
-        timers.remove().run();
+        check(100);
         slow.cancel();
         assertThat(granted).containsExactly("slow");
     }

@@ -392,7 +392,7 @@ class CleaningTest {
      */
     @Test
     void aFullLogIsFreedInStepsEachOfWhichIsDurableBeforeTheNext() throws IOException {
-        LogStore store = open(1, 40);
+        LogStore store = open(1, 120); // BUSY holds most of it, so it causes no sweep
         Entry[] entries = new Entry[400];
         for (int i = 0; i < entries.length; i++) {
             entries[i] = entry(1, i + 1, 500);
@@ -401,6 +401,7 @@ class CleaningTest {
         while (!store.isFull()) {
             append(store, BUSY, 1, 900);
         }
+        assertThat(store.isFreeing()).as("nothing can be freed").isFalse();
         Samples.snapshot(store, BUSY, new LogPosition(1, store.replica(BUSY).lastIndex()));
         int most = segments().size();
         LogPosition last = new LogPosition(1, store.replica(BUSY).lastIndex());
@@ -421,7 +422,7 @@ class CleaningTest {
         assertThat(segments()).doesNotContain(FileNames.segment(5));
         assertThat(Samples.log(store, QUIET)).containsExactly(entries);
         store.close();
-        try (LogStore again = open(2, 40)) {
+        try (LogStore again = open(2, 120)) {
             assertThat(Samples.log(again, QUIET)).containsExactly(entries);
         }
     }

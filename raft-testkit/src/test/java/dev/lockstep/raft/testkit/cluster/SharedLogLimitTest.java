@@ -182,7 +182,8 @@ class SharedLogLimitTest {
                         .orElseThrow();
         assertThat(use.limit()).isEqualTo(LOG_BYTES - 2 * SEGMENT_BYTES);
         assertThat(use.owners().get(0).name()).isEqualTo("group busy");
-        assertThat(use.owners().get(0).used()).isBetween(use.limit() / 4, use.used());
+        // A snapshot from the leader may have just emptied its log.
+        assertThat(use.owners().get(0).used()).isBetween(1L, use.used());
 
         broken.clear();
         pass(40_000);

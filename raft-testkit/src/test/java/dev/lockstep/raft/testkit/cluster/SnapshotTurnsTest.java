@@ -188,6 +188,30 @@ class SnapshotTurnsTest {
     }
 
     @Test
+    void moreStuckSnapshotsThanWritersOnlyDelayTheOthers() throws IOException {
+        start(5);
+        machines.subList(0, 4).forEach(each -> each.writeTime = FOREVER);
+        writeToAll(5, 0);
+        pass(120_000);
+        assertThat(machines.subList(4, GROUPS)).allMatch(each -> each.finished == 1);
+        assertThat(resource("snapshots").owners()).hasSize(4);
+        assertThat(mostCopies).isLessThanOrEqualTo(4 + 3);
+    }
+
+    @Test
+    void twoStuckSnapshotsDoNotBlockTheOnlyOtherOne() throws IOException {
+        start(0);
+        for (int i = 0; i < 3; i++) {
+            machines.get(i).writeTime = i < 2 ? FOREVER : Duration.ZERO;
+            await(groups.get(i).propose(Payload.EMPTY));
+            CompletableFuture<?> unused = groups.get(i).snapshot();
+            pass(100);
+        }
+        pass(15_000);
+        assertThat(machines.get(2).finished).isOne();
+    }
+
+    @Test
     void requestedSnapshotOvertakesTheAutomaticOnes() throws IOException {
         start(5);
         writeToAll(5, 0);
