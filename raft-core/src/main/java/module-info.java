@@ -25,6 +25,8 @@ module dev.lockstep.raft.core {
     exports dev.lockstep.raft.runtime.logging to
             dev.lockstep.raft.storage,
             dev.lockstep.raft.testkit;
+    exports dev.lockstep.raft.runtime.loop to
+            dev.lockstep.raft.client;
     exports dev.lockstep.raft.runtime.options to
             dev.lockstep.raft.config;
     exports dev.lockstep.raft.runtime.request to

@@ -13,6 +13,7 @@ import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsOptions;
+import dev.lockstep.raft.transport.netty.platform.NettyThreadLocals;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -139,6 +140,10 @@ public final class AdminServer implements HostExtension, AutoCloseable {
 
     @Override
     public void start(RaftHost host) throws IOException {
+        NettyThreadLocals.run(() -> open(host));
+    }
+
+    private void open(RaftHost host) throws IOException {
         requireGson();
         NodeId node = host.identity().node();
         InetAddress bind = InetAddress.getByName(listen.host());

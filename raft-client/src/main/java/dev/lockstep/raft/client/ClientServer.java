@@ -5,6 +5,7 @@ import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.FileDescriptors;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsOptions;
+import dev.lockstep.raft.transport.netty.platform.NettyThreadLocals;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
 import dev.lockstep.raft.transport.netty.tls.ClientPorts;
 import java.io.IOException;
@@ -234,6 +235,10 @@ public final class ClientServer implements AutoCloseable {
          * @throws IOException if the TLS files are unusable or the address cannot be bound
          */
         public ClientServer start(RaftHost host) throws IOException {
+            return NettyThreadLocals.create(() -> open(host));
+        }
+
+        private ClientServer open(RaftHost host) throws IOException {
             if (listen == null) {
                 throw new IllegalArgumentException(
                         "ClientServer needs a listen address; set it on the builder");

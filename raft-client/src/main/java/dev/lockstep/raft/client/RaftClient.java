@@ -8,8 +8,10 @@ import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.runtime.loop.JdkCaches;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsOptions;
+import dev.lockstep.raft.transport.netty.platform.NettyThreadLocals;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -60,6 +62,7 @@ public final class RaftClient implements AutoCloseable {
     @Override
     public void close() {
         runtime.close();
+        JdkCaches.evictRecordTypes();
     }
 
     static Duration checkTimeout(String name, Duration timeout) {
@@ -173,6 +176,10 @@ public final class RaftClient implements AutoCloseable {
          * @throws UncheckedIOException if the TLS files are unusable
          */
         public RaftClient build() {
+            return NettyThreadLocals.create(this::open);
+        }
+
+        private RaftClient open() {
             if (cluster == null || seeds.isEmpty()) {
                 throw new IllegalArgumentException(
                         "RaftClient needs "

@@ -13,6 +13,7 @@ import dev.lockstep.raft.runtime.ExtensionShutdown;
 import dev.lockstep.raft.runtime.GroupOptions;
 import dev.lockstep.raft.runtime.HostAttributes;
 import dev.lockstep.raft.runtime.HostRuntime;
+import dev.lockstep.raft.runtime.loop.JdkCaches;
 import dev.lockstep.raft.runtime.loop.Threads;
 import dev.lockstep.raft.runtime.monitor.GuardedListener;
 import dev.lockstep.raft.runtime.monitor.GuardedMetrics;
@@ -486,6 +487,7 @@ public final class RaftHost implements AutoCloseable {
      */
     public void close(Duration timeout) throws IOException {
         shutdown.close(runtime, timeout);
+        JdkCaches.evictRecordTypes();
     }
 
     /**

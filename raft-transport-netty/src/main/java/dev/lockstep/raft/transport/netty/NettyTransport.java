@@ -11,6 +11,7 @@ import dev.lockstep.raft.transport.netty.address.NameLookup;
 import dev.lockstep.raft.transport.netty.connection.TransportCounters;
 import dev.lockstep.raft.transport.netty.connection.TransportRuntime;
 import dev.lockstep.raft.transport.netty.platform.Dependencies;
+import dev.lockstep.raft.transport.netty.platform.NettyThreadLocals;
 import dev.lockstep.raft.transport.netty.tls.KeySources;
 import dev.lockstep.raft.transport.netty.tls.TlsManager;
 import io.netty.handler.ssl.SslContext;
@@ -119,7 +120,7 @@ public final class NettyTransport implements Transport {
                             + identity.node());
         }
         try {
-            open(identity, peers, receiver);
+            NettyThreadLocals.run(() -> open(identity, peers, receiver));
         } catch (LinkageError e) {
             close();
             throw Dependencies.incompatibleNetty(e);
@@ -235,7 +236,7 @@ public final class NettyTransport implements Transport {
      * @throws IllegalStateException if this transport has no TLS or is not started
      */
     public void reloadCertificates() throws IOException {
-        tls().reload();
+        NettyThreadLocals.run(tls()::reload);
     }
 
     /**
