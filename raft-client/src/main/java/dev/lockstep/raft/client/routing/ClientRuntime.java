@@ -21,6 +21,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -97,6 +98,12 @@ public final class ClientRuntime {
     /** Returns what this client knows of a group's history, from any thread. */
     GroupHistory history(String group) {
         return histories.computeIfAbsent(group, GroupHistory::new);
+    }
+
+    /** Returns the ID of a group's history if it is known, from any thread. */
+    @Nullable UUID historyId(String group) {
+        GroupHistory history = histories.get(group);
+        return history == null ? null : history.id();
     }
 
     Set<RemoteSession> sessions() {
@@ -298,7 +305,9 @@ public final class ClientRuntime {
         return alternatives.getOrDefault(name, List.of());
     }
 
-    /** Remembers a host that a closing server has named. */
+    /**
+     * Remembers a host that a closing server has named, or that had a group which is now missing.
+     */
     private void referred(Address host) {
         referrals.remove(host);
         referrals.add(host);
@@ -314,6 +323,16 @@ public final class ClientRuntime {
         return hosts;
     }
 
+    /** Keeps only the hosts of a missing group, and its history in case it is created again. */
+    private boolean forgetIfObsolete(String name, GroupCalls group) {
+        if (!group.isObsolete()) {
+            return false;
+        }
+        group.members().forEach(this::referred);
+        histories.computeIfPresent(name, (same, history) -> history.isKnown() ? history : null);
+        return true;
+    }
+
     private void tick(long elapsedMillis) {
         if (stopped) {
             return;
@@ -321,6 +340,7 @@ public final class ClientRuntime {
         allConnections().forEach(connection -> connection.tick(elapsedMillis));
         connections.values().removeIf(Connection::isClosed);
         spareConnections.values().removeIf(Connection::isClosed);
+        groups.entrySet().removeIf(group -> forgetIfObsolete(group.getKey(), group.getValue()));
         groups.values().forEach(group -> group.tick(elapsedMillis));
         long now = System.nanoTime();
         sessions.forEach(session -> session.keepAliveIfDue(now));

@@ -83,6 +83,14 @@ final class GroupCalls implements Router.Listener {
         return !timed.isEmpty() && router.target() != null;
     }
 
+    /** Returns whether the group is missing, and nothing waits for it or for a host's response. */
+    boolean isObsolete() {
+        return timed.isEmpty()
+                && awaitingEvents.isEmpty()
+                && router.isGroupMissing()
+                && !router.isProbing();
+    }
+
     void start(Call call) {
         NotDone refusal = history.refusalOfNew(call);
         if (refusal != null) {

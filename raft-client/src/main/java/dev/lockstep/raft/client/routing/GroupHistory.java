@@ -46,6 +46,7 @@ final class GroupHistory {
     private long highestFormerIndex;
 
     private boolean sequentialReadRefused;
+    private boolean known;
 
     GroupHistory(String group) {
         this.group = group;
@@ -53,6 +54,11 @@ final class GroupHistory {
 
     @Nullable UUID id() {
         return current.id;
+    }
+
+    /** Returns whether a replica has ever described the group. */
+    boolean isKnown() {
+        return known;
     }
 
     /** Returns a pin that is bound to the current history. */
@@ -69,6 +75,7 @@ final class GroupHistory {
 
     /** Makes a replica's history the current one. */
     void adopt(Response.View view) {
+        known = true;
         if (differsFrom(view)) {
             ClientRuntime.LOG.warn(
                     "Group {} was created again, restored or recovered: its history is {}, not {}. Its sessions, subscriptions and leases have ended",

@@ -108,7 +108,7 @@ record RemoteGroup(
 
     @Override
     public Optional<UUID> history() {
-        return Optional.ofNullable(pin == null ? client.history(id.name()).id() : pin.id());
+        return Optional.ofNullable(pin == null ? client.historyId(id.name()) : pin.id());
     }
 
     @Override

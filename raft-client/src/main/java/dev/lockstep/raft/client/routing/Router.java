@@ -83,6 +83,11 @@ final class Router {
                 && members.stream().allMatch(this::lacksGroup);
     }
 
+    /** Returns whether a response to a probe may still arrive. */
+    boolean isProbing() {
+        return !probing.isEmpty();
+    }
+
     private boolean lacksGroup(Address host) {
         return problems.get(host) instanceof NotDone notDone
                 && notDone.reason() == NotDone.Reason.CLOSED;
