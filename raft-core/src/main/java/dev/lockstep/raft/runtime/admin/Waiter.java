@@ -19,12 +19,9 @@ public record Waiter<T>(CompletableFuture<T> future, Executor executor) {
         this(new CompletableFuture<>(), executor);
     }
 
-    /**
-     * Removes completed and cancelled waiters once a list reaches twice the limit on pending
-     * requests.
-     */
+    /** Removes completed and cancelled waiters whenever the list's size is a power of two. */
     public static <W> void sweep(List<W> waiting, Function<W, Waiter<?>> waiter) {
-        if (waiting.size() >= 2 * MAX_WAITERS) {
+        if (Integer.bitCount(waiting.size()) == 1) {
             waiting.removeIf(each -> waiter.apply(each).future.isDone());
         }
     }

@@ -12,6 +12,7 @@ import dev.lockstep.raft.runtime.monitor.GroupListeners;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.request.PendingBytes;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
+import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.RaftListener;
 import java.util.LinkedHashSet;
 import java.util.Objects;
@@ -92,6 +93,10 @@ public final class GroupLifecycle {
     }
 
     private volatile boolean isStopped;
+
+    /** Null until it is needed. Confined to the core loop. */
+    private @Nullable GroupTimers timers;
+
     private boolean abortAnnounced;
 
     /** Whether another replica has forwarded a proposal to this one. Confined to the core loop. */
@@ -299,6 +304,21 @@ public final class GroupLifecycle {
         return replica == other;
     }
 
+    /** Returns the timers that end when the replica opens or stops. */
+    GroupTimers timers() {
+        if (timers == null) {
+            timers = new GroupTimers(loop);
+        }
+        return timers;
+    }
+
+    private void cancelTimers() {
+        if (timers != null) {
+            timers.cancelAll();
+            timers = null;
+        }
+    }
+
     void proposalForwarded() {
         servesForwarders = true;
     }
@@ -318,6 +338,7 @@ public final class GroupLifecycle {
         loop.replicas().add(open);
         Set<Request> pending = Objects.requireNonNull(queued);
         queued = null;
+        cancelTimers();
         pending.forEach(waiting -> waiting.start(open));
         turn.schedule();
     }
@@ -337,13 +358,14 @@ public final class GroupLifecycle {
     private void queueUntilOpen(Request pending, Set<Request> waiting) {
         waiting.add(pending);
         if (pending.hasDeadline) {
-            loop.after(
-                    options.proposalTimeout().toNanos(),
-                    () -> {
-                        if (queued != null && queued.remove(pending)) {
-                            pending.fail(notOpenYet());
-                        }
-                    });
+            EventLoop.Cancellation unused =
+                    timers().after(
+                                    options.proposalTimeout().toNanos(),
+                                    () -> {
+                                        if (queued != null && queued.remove(pending)) {
+                                            pending.fail(notOpenYet());
+                                        }
+                                    });
         }
     }
 
@@ -357,6 +379,7 @@ public final class GroupLifecycle {
 
     /** Fails the requests that are waiting for events or for the replica to open. */
     private void failQueued(NotDone cause) {
+        cancelTimers();
         events.fail(cause);
         Set<Request> pending = queued;
         queued = null;

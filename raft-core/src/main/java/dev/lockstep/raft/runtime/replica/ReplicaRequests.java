@@ -317,6 +317,9 @@ final class ReplicaRequests {
             String cause = handle.view().noLeaderCause();
             reads().expire(now, (read, why) -> read.fail(NoLeaderCause.explain(why, cause)));
         }
+        if (hasReads && replica.leader() == null) {
+            reads().dropAbandoned(now, electionTimeoutNanos() / 2);
+        }
     }
 
     private void expireProposals(long now) {

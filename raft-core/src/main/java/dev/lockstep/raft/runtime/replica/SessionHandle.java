@@ -48,6 +48,8 @@ public final class SessionHandle {
     private boolean used = true;
     private @Nullable NotDone rejection;
     private boolean closing;
+
+    /** Confined to the core loop. */
     private EventLoop.@Nullable Cancellation keepAliveTimer;
 
     private SessionHandle(GroupHandle group, SessionId id) {
@@ -69,7 +71,7 @@ public final class SessionHandle {
                     } else {
                         SessionHandle session =
                                 new SessionHandle(group, new SessionId(index.asLong(), nonce));
-                        session.keepAliveLater();
+                        group.coreLoop().post(session::keepAliveLater);
                         if (!opened.complete(mapper.apply(session))) {
                             session.close(); // the caller gave up, so it has no owner
                         }
@@ -250,15 +252,13 @@ public final class SessionHandle {
     // ---- keep alive ----
 
     private void keepAliveLater() {
-        long dueNanos = group.clock().nanoTime() + keepAliveIntervalNanos();
-        EventLoop.Cancellation timer = group.coreLoop().at(dueNanos, this::keepAlive);
-        synchronized (this) {
-            keepAliveTimer = timer;
+        if (group.lifecycle().rejection() == null) {
+            keepAliveTimer =
+                    group.lifecycle().timers().after(keepAliveIntervalNanos(), this::keepAlive);
         }
     }
 
-    /** Runs on the core loop, so after any {@link #keepAlive} that has seen the session open. */
-    private synchronized void cancelKeepAlive() {
+    private void cancelKeepAlive() {
         if (keepAliveTimer != null) {
             keepAliveTimer.cancel();
             keepAliveTimer = null;

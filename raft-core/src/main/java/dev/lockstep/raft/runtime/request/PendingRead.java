@@ -154,6 +154,16 @@ public final class PendingRead {
         }
     }
 
+    /** Ends a read that has no deadline if its caller no longer waits, and returns whether so. */
+    boolean endIfAbandoned() {
+        ClientFuture<?> caller = pending;
+        if (deadlineNanos != Long.MAX_VALUE || caller == null || !caller.future().isDone()) {
+            return false;
+        }
+        end();
+        return true;
+    }
+
     private boolean end() {
         boolean first = ended.compareAndSet(false, true);
         if (first) {

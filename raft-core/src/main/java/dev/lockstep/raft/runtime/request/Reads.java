@@ -59,6 +59,8 @@ public final class Reads {
     /** A lower bound on the deadlines of all pending reads. */
     private long deadlineNanos = Long.MAX_VALUE;
 
+    private long lastSweepNanos;
+
     /**
      * Creates the tracker for one replica.
      *
@@ -148,7 +150,7 @@ public final class Reads {
     }
 
     private void requestIndex(Request request, Consumer<Event.Read> core) {
-        request.reads.removeIf(PendingRead::isConfirmed);
+        request.reads.removeIf(read -> read.isConfirmed() || read.endIfAbandoned());
         if (!request.reads.isEmpty()) {
             lastId++;
             if (requests.isEmpty()) {
@@ -279,6 +281,16 @@ public final class Reads {
         }
         running.addLast(read);
         deadlineNanos = Math.min(deadlineNanos, read.deadlineNanos);
+    }
+
+    /**
+     * Drops cancelled reads that wait for a leader without a deadline, at most once per interval.
+     */
+    public void dropAbandoned(long nowNanos, long intervalNanos) {
+        if (!fresh.isEmpty() && Math.abs(nowNanos - lastSweepNanos) >= intervalNanos) {
+            lastSweepNanos = nowNanos;
+            fresh.removeIf(PendingRead::endIfAbandoned);
+        }
     }
 
     /** Fails the reads whose deadline has passed. */
