@@ -13,7 +13,8 @@ import java.util.Locale;
  * leader's process. It finds the peak closed-loop throughput, then offers ten times that rate in an
  * open loop.
  *
- * <p>Arguments: an empty directory, and the command size in bytes (default 4,096).
+ * <p>Arguments: an empty directory, the command size in bytes (default 4,096), and the kind of
+ * client: {@code member} (the default) or {@code remote}.
  */
 public final class OverloadBenchmark {
     private static final int WARM_UP_SECONDS = 20;
@@ -28,11 +29,18 @@ public final class OverloadBenchmark {
     /** Runs the benchmark. */
     public static void main(String[] arguments) throws IOException {
         int payloadBytes = arguments.length > 1 ? Integer.parseInt(arguments[1]) : 4_096;
+        String client = arguments.length > 2 ? arguments[2] : "member";
+        if (!List.of("member", "remote").contains(client)) {
+            throw new IllegalArgumentException("the client must be member or remote: " + client);
+        }
         Path directory = Path.of(arguments[0]);
         Files.createDirectories(directory);
         List<HostProcess> hosts = HostProcess.three(OverloadHost.class, directory);
         HostProcess leader =
                 hosts.get(Math.max(0, HostProcess.askAll(hosts, "leads").lastIndexOf(1L)));
+        if (client.equals("remote")) {
+            request(leader, "remote");
+        }
         request(leader, "sustain " + payloadBytes + " " + WARM_UP_SECONDS + " " + MAX_KIB);
         int bestKib = bestInFlight(leader, payloadBytes);
         long electionsBefore = elections(hosts);

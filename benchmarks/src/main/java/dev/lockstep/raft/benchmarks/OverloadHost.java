@@ -1,9 +1,12 @@
 package dev.lockstep.raft.benchmarks;
 
 import dev.lockstep.raft.benchmarks.process.RequestLoop;
+import dev.lockstep.raft.client.ClientServer;
+import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.storage.FileStorage;
@@ -22,6 +25,7 @@ import java.util.concurrent.locks.LockSupport;
  * <pre>
  * leads          waits for a leader; returns 1 if it is this host, otherwise 0
  * term           returns the group's term
+ * remote         sends later proposals through a RaftClient; returns 1
  * sustain B S K  proposes B-byte commands for S seconds, with K KiB in flight
  * press B S R    proposes B-byte commands for S seconds, at R per second in an open loop
  * </pre>
@@ -35,10 +39,14 @@ public final class OverloadHost {
     private final LongAdder done = new LongAdder();
     private final LongAdder refused = new LongAdder();
     private final LongAdder unknown = new LongAdder();
+    private final RaftHost host;
     private final RaftGroup group;
+    private GroupClient client;
 
-    private OverloadHost(RaftGroup group) {
-        this.group = group;
+    private OverloadHost(RaftHost host) {
+        this.host = host;
+        this.group = host.open("pressed", new NoOpStateMachine());
+        this.client = group;
     }
 
     /** Arguments: node id, directory, and the addresses of all hosts. */
@@ -56,17 +64,22 @@ public final class OverloadHost {
                         .storage(FileStorage.in(Path.of(arguments[1])))
                         .transport(NettyTransport.plaintext())
                         .start();
-        OverloadHost overloaded = new OverloadHost(host.open("pressed", new NoOpStateMachine()));
+        OverloadHost overloaded = new OverloadHost(host);
         return line -> overloaded.run(line.split(" ", -1));
     }
 
-    private String run(String[] command) throws InterruptedException {
+    private String run(String[] command) throws IOException, InterruptedException {
         return switch (command[0]) {
             case "leads" -> {
                 group.awaitLeader().join();
                 yield group.status().role() == Role.LEADER ? "1" : "0";
             }
             case "term" -> Long.toString(group.status().term());
+            case "remote" -> {
+                String address = ClientServer.builder().listen("127.0.0.1:0").start(host).address();
+                client = RaftClient.builder().cluster("overload").seeds(address).build().group("pressed");
+                yield "1";
+            }
             case "sustain" ->
                     sustain(
                             payload(command[1]),
@@ -125,7 +138,7 @@ public final class OverloadHost {
 
     private void propose(Payload command, Semaphore ended) {
         var unused =
-                group.propose(command)
+                client.propose(command)
                         .handle( // whenComplete would wrap each failure in a new exception
                                 (response, failure) -> {
                                     LongAdder outcome =
