@@ -76,6 +76,8 @@ class JsonReplayTest {
             RaftGroup second = n2.open("seats", new Seats());
             sell(second, 30, "Ann").join();
             sell(second, 7, "Bob").join();
+            // A follower may return a result before it has applied the command itself.
+            second.read(CODECS.queries().encode(new Sold(0))).join();
             second.snapshot().join();
             sell(first, 12, "Eve").join();
             sell(first, 1, "Joe").join();
