@@ -77,7 +77,12 @@ public final class OverloadHost {
             case "term" -> Long.toString(group.status().term());
             case "remote" -> {
                 String address = ClientServer.builder().listen("127.0.0.1:0").start(host).address();
-                client = RaftClient.builder().cluster("overload").seeds(address).build().group("pressed");
+                client =
+                        RaftClient.builder()
+                                .cluster("overload")
+                                .seeds(address)
+                                .build()
+                                .group("pressed");
                 yield "1";
             }
             case "sustain" ->
