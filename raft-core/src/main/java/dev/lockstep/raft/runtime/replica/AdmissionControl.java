@@ -33,8 +33,6 @@ final class AdmissionControl {
 
     private static final AtomicLongFieldUpdater<AdmissionControl> PROPOSED =
             AtomicLongFieldUpdater.newUpdater(AdmissionControl.class, "proposedBytes");
-    private static final AtomicLongFieldUpdater<AdmissionControl> SEEN =
-            AtomicLongFieldUpdater.newUpdater(AdmissionControl.class, "seenBytes");
     private static final AtomicLongFieldUpdater<AdmissionControl> OTHER =
             AtomicLongFieldUpdater.newUpdater(AdmissionControl.class, "otherBytes");
 
@@ -52,26 +50,39 @@ final class AdmissionControl {
     /** The total bytes of all other requests admitted so far. */
     private volatile long otherBytes;
 
-    /**
-     * The part of {@link #proposedBytes} that the view shows, or that was withdrawn. The rest
-     * counts too, because a burst can exceed the leader's limit within one batch.
-     */
-    private volatile long seenBytes;
-
-    /** Bytes that have reached the replica but not the view. Confined to the core loop. */
+    /** The part of {@link #proposedBytes} that has reached a replica. Confined to the core loop. */
     private long takenBytes;
 
+    /**
+     * Published once per turn: {@link #proposedBytes} minus this is what the leader has not
+     * committed, including a burst that is still on its way to it.
+     */
+    private volatile long settledBytes;
+
     private volatile @Nullable CachedRefusal last;
-    private volatile long retryLeaderNanos;
-    private volatile boolean refusedByLeader;
-
-    /** The retry hint from the last remote rejection. */
-    private volatile Duration leadersHint = Duration.ZERO;
-
-    /** The local leader's last rejection for waiting time, or null once its queue has drained. */
-    private volatile @Nullable CachedRefusal queueFull;
+    private volatile @Nullable LeaderRefusal leaderRefusal;
 
     private record CachedRefusal(Overloaded cause, Limit limit, long atNanos) {}
+
+    /**
+     * The leader's last rejection, which is repeated without asking it.
+     *
+     * @param local the exception if this replica is that leader, or else null
+     */
+    private record LeaderRefusal(@Nullable Overloaded local, Duration hint, long untilNanos) {}
+
+    /** The kinds of requests, which differ in the limits that apply to them. */
+    enum Kind {
+        PROPOSAL,
+
+        /**
+         * A keep-alive. It may exceed the memory budget and the configured limits by a small
+         * allowance, and only the leader decides whether the leader can take it.
+         */
+        ESSENTIAL,
+
+        READ
+    }
 
     /** The reason for a rejection. */
     enum Limit {
@@ -101,49 +112,17 @@ final class AdmissionControl {
     }
 
     /**
-     * Admits a proposal and returns null, or returns the rejection. An admitted proposal is counted
-     * until it completes, and {@link #taken} or {@link #withdrawn} must follow.
+     * Admits a request and returns null, or returns the rejection. An admitted request is counted
+     * until it completes. For a proposal, {@link #taken} or {@link #withdrawn} must follow.
      */
-    @Nullable Overloaded admitProposal(long weight) {
-        CachedRefusal full = queueFull;
-        if (full != null
-                && loop.clock().nanoTime() - full.atNanos()
-                        < full.cause().retryAfter().toNanos() / LEADER_RETRY_DIVISOR) {
-            return full.cause();
+    @Nullable Overloaded admit(Kind kind, long weight) {
+        if (kind == Kind.PROPOSAL) {
+            Overloaded expected = expectedFromLeader(weight);
+            if (expected != null) {
+                return expected;
+            }
         }
-        return isKnownToBeRefused(weight) ? refusal(Limit.LEADER) : admit(weight, false);
-    }
-
-    /**
-     * Like {@link #admitProposal}, for a keep-alive. It may exceed the memory budget and the
-     * group's limit by a small allowance, and only the leader decides whether the leader can take
-     * it.
-     */
-    @Nullable Overloaded admitEssential(long weight) {
-        return admit(weight, true);
-    }
-
-    private @Nullable Overloaded admit(long weight, boolean essential) {
-        Overloaded cause =
-                !essential && isCacheOverfull()
-                        ? refusal(Limit.HOST_ENTRIES)
-                        : count(weight, essential);
-        if (cause == null) {
-            PROPOSED.addAndGet(this, weight);
-        }
-        return cause;
-    }
-
-    /** Admits and counts a read and returns null, or returns the rejection. */
-    @Nullable Overloaded admitRead(long weight) {
-        Overloaded cause = count(weight, false);
-        if (cause == null) {
-            OTHER.addAndGet(this, weight);
-        }
-        return cause;
-    }
-
-    private @Nullable Overloaded count(long weight, boolean essential) {
+        boolean essential = kind == Kind.ESSENTIAL;
         if (!essential && callbacks.isFull()) {
             return refusal(Limit.CALLBACKS);
         }
@@ -157,6 +136,11 @@ final class AdmissionControl {
         if (groupIsFull || !pendingBytes.fitsHost(hostLimit, essential ? 0 : before, weight)) {
             pendingBytes.add(-weight);
             return refusal(groupIsFull ? Limit.GROUP_PENDING : Limit.HOST_PENDING);
+        }
+        if (kind == Kind.READ) {
+            OTHER.addAndGet(this, weight);
+        } else {
+            PROPOSED.addAndGet(this, weight);
         }
         return null;
     }
@@ -177,7 +161,7 @@ final class AdmissionControl {
 
     /** Releases an admitted proposal that failed because there is no replica. */
     void withdrawn(long weight) {
-        SEEN.addAndGet(this, weight);
+        PROPOSED.addAndGet(this, -weight);
         pendingBytes.add(-weight);
     }
 
@@ -193,9 +177,12 @@ final class AdmissionControl {
      * @return whether any proposal or read is pending
      */
     boolean viewUpdated(long refusedBytes, long nowNanos) {
-        if (takenBytes > 0) {
-            SEEN.addAndGet(this, takenBytes);
-            takenBytes = 0;
+        long settled = takenBytes - view.uncommittedBytes();
+        if (settledBytes != settled) {
+            settledBytes = settled;
+        }
+        if (leaderRefusal != null && standingRefusal() == null) {
+            leaderRefusal = null; // so that callers need not read the clock
         }
         long waiting = pendingBytes.get();
         drainRate.update(proposedBytes + otherBytes - waiting - refusedBytes, waiting, nowNanos);
@@ -207,17 +194,34 @@ final class AdmissionControl {
      * with null. Called on the core loop.
      */
     void queueFull(@Nullable Overloaded cause) {
-        queueFull =
+        leaderRefusal =
                 cause == null
                         ? null
-                        : new CachedRefusal(cause, Limit.LEADER, loop.clock().nanoTime());
+                        : new LeaderRefusal(
+                                cause,
+                                Duration.ZERO,
+                                repeatUntil(cause.retryAfter(), loop.clock().nanoTime()));
     }
 
     /** Records a remote leader's overload rejection and retry hint. Called on the core loop. */
     void refusedByLeader(Duration hint, long nowNanos) {
-        leadersHint = hint;
-        retryLeaderNanos = nowNanos + retryAfter(nowNanos).toNanos() / LEADER_RETRY_DIVISOR;
-        refusedByLeader = true;
+        leaderRefusal =
+                new LeaderRefusal(null, hint, repeatUntil(retryAfter(hint, nowNanos), nowNanos));
+    }
+
+    private static long repeatUntil(Duration retryAfter, long nowNanos) {
+        return nowNanos + retryAfter.toNanos() / LEADER_RETRY_DIVISOR;
+    }
+
+    private @Nullable LeaderRefusal standingRefusal() {
+        LeaderRefusal refusal = leaderRefusal;
+        return refusal != null && loop.clock().nanoTime() - refusal.untilNanos() < 0
+                ? refusal
+                : null;
+    }
+
+    private boolean leads() {
+        return view.roleView().role() == Role.LEADER;
     }
 
     /**
@@ -225,9 +229,7 @@ final class AdmissionControl {
      * overfull.
      */
     boolean isCacheOverfull() {
-        return view.roleView().role() == Role.LEADER
-                && view.uncommittedBytes() > 0
-                && loop.logMemory().isOverfull();
+        return leads() && view.uncommittedBytes() > 0 && loop.logMemory().isOverfull();
     }
 
     /** Estimates the time until half of the pending bytes have completed. */
@@ -235,27 +237,25 @@ final class AdmissionControl {
         return drainRate.timeToDrainHalf(pendingBytes.get(), loop.clock().nanoTime());
     }
 
-    private Duration retryAfter(long nowNanos) {
+    private Duration retryAfter(Duration leadersHint, long nowNanos) {
         Duration own = drainRate.timeToDrainHalf(pendingBytes.get(), nowNanos);
-        return view.roleView().role() != Role.LEADER && own.compareTo(leadersHint) < 0
-                ? leadersHint
-                : own;
+        return !leads() && own.compareTo(leadersHint) < 0 ? leadersHint : own;
     }
 
-    /**
-     * Predicts whether the leader would reject a proposal, from the last view and the bytes
-     * admitted since.
-     */
-    boolean isKnownToBeRefused(long weight) {
-        if (view.roleView().role() == Role.LEADER) {
-            long uncommitted = view.uncommittedBytes() + Math.max(0, proposedBytes - seenBytes);
-            return BacklogLimits.areExceeded(options, uncommitted, view.unappliedBytes(), weight);
+    /** Returns the rejection that the leader is expected to give a proposal, or null. */
+    @Nullable Overloaded expectedFromLeader(long weight) {
+        LeaderRefusal standing = standingRefusal();
+        if (standing != null && standing.local() != null) {
+            return standing.local();
         }
-        if (refusedByLeader && loop.clock().nanoTime() - retryLeaderNanos >= 0) {
-            refusedByLeader = false;
-            leadersHint = Duration.ZERO;
+        if (!leads()) {
+            return standing == null ? null : refusal(Limit.LEADER);
         }
-        return refusedByLeader;
+        long uncommitted = proposedBytes - settledBytes;
+        if (BacklogLimits.areExceeded(options, uncommitted, view.unappliedBytes(), weight)) {
+            return refusal(Limit.LEADER);
+        }
+        return isCacheOverfull() ? refusal(Limit.HOST_ENTRIES) : null;
     }
 
     /** Returns the exception for a request rejected now. */
@@ -288,7 +288,7 @@ final class AdmissionControl {
                             + loop.budget().limitBytes()
                             + ")";
             case LEADER ->
-                    view.roleView().role() == Role.LEADER
+                    leads()
                             ? "the leader has reached maxUncommittedBytes ("
                                     + options.maxUncommittedBytes()
                                     + ") or maxUnappliedBytes ("
@@ -299,7 +299,9 @@ final class AdmissionControl {
     }
 
     private Overloaded overloaded(Limit limit, long nowNanos) {
-        Duration retryAfter = retryAfter(nowNanos);
+        LeaderRefusal standing = standingRefusal();
+        Duration retryAfter =
+                retryAfter(standing == null ? Duration.ZERO : standing.hint(), nowNanos);
         return new Overloaded(
                 "group "
                         + group

@@ -459,7 +459,7 @@ public final class GroupHandle implements PendingCall.Group {
             refusal = lifecycle.rejection();
         }
         if (refusal == null) {
-            refusal = admission.admitRead(weightOf(counted));
+            refusal = admission.admit(AdmissionControl.Kind.READ, weightOf(counted));
         }
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
@@ -602,9 +602,9 @@ public final class GroupHandle implements PendingCall.Group {
         if (rejection != null) {
             return rejection;
         }
-        NotDone overloaded = admission.admitProposal(weightOf(payload));
+        NotDone overloaded = admission.admit(AdmissionControl.Kind.PROPOSAL, weightOf(payload));
         return overloaded != null && validator.isEssential(kind, payload)
-                ? admission.admitEssential(weightOf(payload))
+                ? admission.admit(AdmissionControl.Kind.ESSENTIAL, weightOf(payload))
                 : overloaded;
     }
 

@@ -71,21 +71,21 @@ class AdmissionControlTest {
     @Test
     void overloadedLeaderIsRetriedBeforeTheClientHintElapses() {
         view.roleChanged(Role.FOLLOWER, 1, null);
-        assertThat(shedding.isKnownToBeRefused(100)).isFalse();
+        assertThat(shedding.expectedFromLeader(100)).isNull();
 
         shedding.refusedByLeader(Duration.ZERO, 0); // clients are told 7 ms
         nowNanos = MILLI / 4;
-        assertThat(shedding.isKnownToBeRefused(100)).isTrue();
+        assertThat(shedding.expectedFromLeader(100)).isNotNull();
         nowNanos = MILLI / 2;
-        assertThat(shedding.isKnownToBeRefused(100)).isFalse();
-        assertThat(shedding.isKnownToBeRefused(100)).isFalse();
+        assertThat(shedding.expectedFromLeader(100)).isNull();
+        assertThat(shedding.expectedFromLeader(100)).isNull();
     }
 
     @Test
     void leaderIgnoresAFormerLeadersRejection() {
         shedding.refusedByLeader(Duration.ZERO, 0);
         view.roleChanged(Role.LEADER, 2, null);
-        assertThat(shedding.isKnownToBeRefused(100)).isFalse();
+        assertThat(shedding.expectedFromLeader(100)).isNull();
     }
 
     /** A host that only forwards sees nothing of the leader's backlog. */
@@ -96,9 +96,10 @@ class AdmissionControlTest {
         assertThat(shedding.refusal(AdmissionControl.Limit.LEADER).retryAfter())
                 .isEqualTo(Duration.ofSeconds(2));
         nowNanos = 125 * MILLI - 1;
-        assertThat(shedding.isKnownToBeRefused(100)).isTrue();
+        assertThat(shedding.expectedFromLeader(100)).isNotNull();
         nowNanos = 125 * MILLI;
-        assertThat(shedding.isKnownToBeRefused(100)).isFalse();
+        assertThat(shedding.expectedFromLeader(100)).isNull();
+        nowNanos += MILLI; // the last exception is no longer shared
         assertThat(shedding.refusal(AdmissionControl.Limit.LEADER).retryAfter())
                 .isEqualTo(Duration.ofMillis(7));
     }
@@ -107,14 +108,23 @@ class AdmissionControlTest {
     void admittedBytesCountUntilTheViewShowsThem() {
         view.roleChanged(Role.LEADER, 2, null);
         long most = RaftOptions.defaults().maxUncommittedBytes();
-        assertThat(shedding.admitProposal(most - 100)).isNull();
-        assertThat(shedding.isKnownToBeRefused(100)).isFalse();
-        assertThat(shedding.isKnownToBeRefused(101)).isTrue();
+        assertThat(shedding.admit(AdmissionControl.Kind.PROPOSAL, most - 100)).isNull();
+        assertThat(shedding.expectedFromLeader(100)).isNull();
+        assertThat(shedding.expectedFromLeader(101)).isNotNull();
 
         shedding.viewUpdated(0, 0); // after a batch that included none of it
-        assertThat(shedding.isKnownToBeRefused(101)).isTrue();
+        assertThat(shedding.expectedFromLeader(101)).isNotNull();
         shedding.taken(most - 100);
         shedding.viewUpdated(0, 0);
-        assertThat(shedding.isKnownToBeRefused(101)).isFalse();
+        assertThat(shedding.expectedFromLeader(101)).isNull();
+    }
+
+    @Test
+    void withdrawnProposalDoesNotCountAsUncommitted() {
+        view.roleChanged(Role.LEADER, 2, null);
+        long most = RaftOptions.defaults().maxUncommittedBytes();
+        assertThat(shedding.admit(AdmissionControl.Kind.PROPOSAL, most)).isNull();
+        shedding.withdrawn(most);
+        assertThat(shedding.expectedFromLeader(100)).isNull();
     }
 }
