@@ -14,7 +14,8 @@ import java.util.zip.Checksum;
  * are equal if their bytes are equal.
  *
  * <p>{@link #wrap} shares the caller's array, which must not be modified afterwards. {@link #from}
- * and {@link #asByteBuffer} share this payload's array. All other conversions copy.
+ * and {@link #asByteBuffer} share this payload's array. All other conversions copy. A host copies a
+ * payload that covers only a part of its array; see {@link #compact}.
  */
 public final class Payload {
     /** The payload of size 0. */
@@ -161,6 +162,15 @@ public final class Payload {
                     "start " + start + " is out of bounds for length " + size);
         }
         return start == size ? EMPTY : new Payload(bytes, offset + start, size - start);
+    }
+
+    /**
+     * Returns an equal payload that keeps little more than its own bytes reachable. It is a copy if
+     * more than an eighth of the array is unused, and otherwise this payload. Hosts call it on
+     * commands, queries and results; call it before you keep a small part of a large payload.
+     */
+    public Payload compact() {
+        return bytes.length - size > bytes.length / 8 ? wrap(toByteArray()) : this;
     }
 
     /** Updates a checksum with all bytes. */

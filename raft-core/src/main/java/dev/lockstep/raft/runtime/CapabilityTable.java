@@ -3,7 +3,9 @@ package dev.lockstep.raft.runtime;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.apply.CommandSizeLimit;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -227,6 +229,19 @@ public final class CapabilityTable {
         }
         return new MemberCapabilities(
                 level, memoryBytes, memoryBytes < largestBytes ? smallest : null);
+    }
+
+    /** Returns the refusal of a command that a member with state cannot load, or null. */
+    @Nullable NotDone refusalOfSize(@Nullable Configuration members, int commandBytes) {
+        if (members != null) {
+            for (ReplicaId member : members.membership().replicas()) {
+                long limitBytes = of(member.node()).commandBytes();
+                if (!member.isWitness() && commandBytes > limitBytes) {
+                    return CommandSizeLimit.refusal(commandBytes, member.node(), limitBytes);
+                }
+            }
+        }
+        return null;
     }
 
     /** Returns each member's feature level, or none if the members are not certain. */

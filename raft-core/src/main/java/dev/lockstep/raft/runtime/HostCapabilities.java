@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime;
 
+import dev.lockstep.raft.runtime.apply.CommandSizeLimit;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
@@ -23,6 +24,8 @@ record HostCapabilities(Map<String, String> values) {
     private static final String SUPPORTS = "lockstep.supports.";
 
     private static final String COMMANDS = SUPPORTS + "commands";
+
+    private static final String COMMAND_BYTES = SUPPORTS + "command-bytes";
 
     private static final Pattern WORD = Pattern.compile("[!-<>-~]+");
 
@@ -48,6 +51,8 @@ record HostCapabilities(Map<String, String> values) {
         Map<String, String> all = new TreeMap<>(application.values());
         all.put(FEATURE_LEVEL, Integer.toString(featureLevel));
         all.put(MEMORY_BYTES, Long.toString(memoryBytes));
+        long commandBytes = CommandSizeLimit.forHeap(Runtime.getRuntime().maxMemory());
+        all.put(COMMAND_BYTES, Long.toString(commandBytes));
         return in(all);
     }
 
@@ -99,6 +104,12 @@ record HostCapabilities(Map<String, String> values) {
     long memoryBytes() {
         long bytes = number(MEMORY_BYTES, Long.MAX_VALUE);
         return bytes == 0 ? UNKNOWN_BYTES : bytes;
+    }
+
+    /** Returns the size of the largest command that the host can load, as far as is known. */
+    long commandBytes() {
+        long bytes = number(COMMAND_BYTES, Long.MAX_VALUE);
+        return bytes == 0 ? CommandSizeLimit.forBudget(memoryBytes()) : bytes;
     }
 
     private long number(String key, long max) {

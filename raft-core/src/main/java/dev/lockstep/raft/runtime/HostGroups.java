@@ -14,6 +14,7 @@ import dev.lockstep.raft.runtime.log.GroupAccount;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.loop.HostFailure;
+import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.replica.AutopilotDriver;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
@@ -64,6 +65,7 @@ public final class HostGroups {
     private final GroupOpener opener;
     private final NewGroups newGroups;
     private final SchemaAdvertiser schemas;
+    private final CapabilityTable capabilities;
 
     /** Whether the host stored any group when it started. */
     private final boolean startedWithGroups;
@@ -104,6 +106,7 @@ public final class HostGroups {
         List<GroupId> stored = store.replicas().stream().map(replica -> replica.group()).toList();
         this.newGroups = new NewGroups(first, store.identity().node(), stored);
         this.schemas = new SchemaAdvertiser(attributes, first, stored);
+        this.capabilities = attributes.capabilities();
         this.startedWithGroups = !stored.isEmpty();
     }
 
@@ -225,6 +228,7 @@ public final class HostGroups {
             seed = random.nextLong();
             assignment = placement.assign(group);
             MemberSchemas holdBack = schemas.opened(group, schema, description);
+            ProposalValidator validator = new ProposalValidator(machine, holdBack);
             // Request IDs start at a random value, so that a reply sent to an earlier process
             // matches no request of this one.
             handle =
@@ -233,13 +237,15 @@ public final class HostGroups {
                             assignment.loop,
                             groupOptions,
                             assignment.apply,
-                            new ProposalValidator(machine, holdBack),
+                            validator,
                             callbacks,
                             new PendingBytes(
                                     pendingBytes,
                                     new GroupAccount(first.budget(), MemoryUse.REQUESTS)),
                             random.nextLong() >>> 1,
                             this::forget);
+            GroupView view = handle.view();
+            validator.limitSize(bytes -> capabilities.refusalOfSize(view.configuration(), bytes));
             if (holdBack != null) {
                 holdBack.follow(handle.view()::configuration);
             }

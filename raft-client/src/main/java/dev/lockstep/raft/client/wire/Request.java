@@ -149,6 +149,10 @@ public sealed interface Request extends Body {
             implements Proposal {
         static final int TYPE = 5;
 
+        public Propose {
+            command = command.compact(); // a waiting call is charged only for its size
+        }
+
         public Propose(String group, long epoch, Payload command) {
             this(group, epoch, command, 0, 0, 0);
         }
@@ -190,6 +194,10 @@ public sealed interface Request extends Body {
     /** A query. */
     record Read(String group, ReadLevel level, Payload query) implements ToGroup {
         static final int TYPE = 6;
+
+        public Read {
+            query = query.compact();
+        }
 
         private static ReadLevel level(int code, long argument) {
             return switch (code) {
@@ -244,6 +252,15 @@ public sealed interface Request extends Body {
             long after)
             implements Proposal {
         static final int TYPE = 8;
+
+        public ProposeOnce {
+            command =
+                    new SessionCommand(
+                            command.session(),
+                            command.sequence(),
+                            command.lowestUnanswered(),
+                            command.command().compact());
+        }
 
         public ProposeOnce(String group, SessionCommand command) {
             this(group, command, 0, 0, 0, 0);

@@ -155,7 +155,7 @@ final class ConcurrentQueries {
         ResultAccount account = read.receiver().account();
         account.charge(expectedBytes);
         try {
-            return Objects.requireNonNullElse(query.run(), Payload.EMPTY);
+            return Objects.requireNonNullElse(query.run(), Payload.EMPTY).compact();
         } catch (Throwable e) {
             read.fail(ApplyFaults.queryFailed(group, e));
             return null;

@@ -22,9 +22,16 @@ public final class ProposalValidator {
     /** Null if the state machine has no command schema. */
     private final @Nullable HoldBack holdBack;
 
+    private volatile CommandSizeLimit sizeLimit = commandBytes -> null;
+
     public ProposalValidator(StateMachine machine, @Nullable HoldBack holdBack) {
         this.machine = machine;
         this.holdBack = holdBack;
+    }
+
+    /** Sets the limit of the group's members. Until then, no command is too large. */
+    public void limitSize(CommandSizeLimit limit) {
+        sizeLimit = limit;
     }
 
     /** Returns the failure for a command that is invalid or held back, or null. */
@@ -37,14 +44,17 @@ public final class ProposalValidator {
         return heldBack(EntryKind.COMMAND, command);
     }
 
-    /** Returns the failure for a proposal of this host that a member cannot decode, or null. */
+    /** Returns the failure for a proposal of this host that a member cannot take, or null. */
     @Nullable NotDone heldBack(EntryKind kind, Payload payload) {
-        return holdBack == null ? null : heldBack(holdBack.self(), kind, payload);
+        return holdBack == null
+                ? tooLarge(kind, payload)
+                : heldBack(holdBack.self(), kind, payload);
     }
 
     private @Nullable NotDone heldBack(NodeId proposer, EntryKind kind, Payload payload) {
-        if (holdBack == null || !holdBack.checks(proposer)) {
-            return null;
+        NotDone tooLarge = tooLarge(kind, payload);
+        if (tooLarge != null || holdBack == null || !holdBack.checks(proposer)) {
+            return tooLarge;
         }
         Payload command = commandIn(kind, payload);
         try {
@@ -52,6 +62,16 @@ public final class ProposalValidator {
         } catch (Throwable e) {
             return refusalFor(e);
         }
+    }
+
+    private @Nullable NotDone tooLarge(EntryKind kind, Payload payload) {
+        Payload command =
+                payload.size() > CommandSizeLimit.ALWAYS_ALLOWED_BYTES
+                        ? commandIn(kind, payload)
+                        : null;
+        return command == null || command.size() <= CommandSizeLimit.ALWAYS_ALLOWED_BYTES
+                ? null
+                : sizeLimit.check(command.size());
     }
 
     private NotDone refusalFor(Throwable e) {

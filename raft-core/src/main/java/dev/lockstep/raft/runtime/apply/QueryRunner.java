@@ -129,7 +129,8 @@ public final class QueryRunner {
             Payload response =
                     question == null
                             ? read.inspect(applier.state())
-                            : Objects.requireNonNullElse(machine.query(question), Payload.EMPTY);
+                            : Objects.requireNonNullElse(machine.query(question), Payload.EMPTY)
+                                    .compact();
             if (question != null) {
                 hasCheapQueries = true;
                 resultSize.record(response.size());

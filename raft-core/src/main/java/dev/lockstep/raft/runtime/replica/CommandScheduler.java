@@ -179,7 +179,11 @@ final class CommandScheduler {
             return;
         }
         Proposal proposal =
-                new Proposal(handle.nextId(), command.command(), attempt, handle.deadlineNanos());
+                new Proposal(
+                        handle.nextId(),
+                        command.command().compact(),
+                        attempt,
+                        handle.deadlineNanos());
         handle.admission().accept(proposal.weightBytes());
         replica.requests().propose(proposal.relayed(ForwardProposal.URGENT_STREAM, 0, 0));
     }

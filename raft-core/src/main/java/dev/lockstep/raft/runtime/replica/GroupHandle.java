@@ -239,7 +239,7 @@ public final class GroupHandle implements PendingCall.Group {
         }
         ProposalCall<T> call = proposalCall(mapper);
         CompletableFuture<T> future = call.future();
-        PostedProposal proposal = new PostedProposal(EntryKind.COMMAND, command, call);
+        PostedProposal proposal = new PostedProposal(EntryKind.COMMAND, command.compact(), call);
         if (stream != ForwardProposal.URGENT_STREAM) {
             proposal.relayed(stream, position, after);
         } else if (validator.isEssential(EntryKind.COMMAND, command)) {
@@ -468,7 +468,7 @@ public final class GroupHandle implements PendingCall.Group {
         long now = loop.clock().nanoTime();
         PendingRead read =
                 new PendingRead(
-                        query,
+                        query == null ? null : query.compact(),
                         now,
                         now + options.proposalTimeout().toNanos(),
                         response,

@@ -36,7 +36,7 @@ public final class EventCollector implements EventSink {
                 }
                 finished.add(new EventBatch(command.position().index(), current));
             }
-            return result;
+            return result == null ? Payload.EMPTY : result.compact();
         } finally {
             applying = 0;
             current = null;
