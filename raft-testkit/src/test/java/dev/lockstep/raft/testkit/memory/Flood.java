@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 /** Sends bursts of writes and reads to random groups, without waiting for their results. */
 final class Flood {
     private static final int MAX_BURST_CALLS = 400;
+    private static final int MIN_BUFFER_BYTES = 8 << 10;
     private static final Payload QUERY = Payload.of(1);
 
     private final VirtualTime time;
@@ -46,7 +47,9 @@ final class Flood {
         if (random.chance(0.3)) {
             return group.read(QUERY);
         }
-        Payload command = Payload.wrap(new byte[plan.commandBytes()]);
+        // A small command is a part of a larger buffer, which the host must not keep.
+        byte[] buffer = new byte[Math.max(plan.commandBytes(), MIN_BUFFER_BYTES)];
+        Payload command = Payload.wrap(buffer, 0, plan.commandBytes());
         if (plan.sessions() && random.nextBoolean()) {
             CompletableFuture<RaftSession> session =
                     sessions.computeIfAbsent(group, RaftGroup::openSession);

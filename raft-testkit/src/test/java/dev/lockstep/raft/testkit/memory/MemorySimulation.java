@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /**
  * Overloads three hosts with small budgets, one of them slow, and restarts first one and then all
@@ -113,7 +114,8 @@ final class MemorySimulation {
     private void overload() {
         phase = "overload";
         List<Long> terms = terms();
-        sendBursts(BURSTS_PER_PHASE);
+        LightWriter light = new LightWriter(plan);
+        sendBursts(BURSTS_PER_PHASE, light::writeThrough);
         CompletableFuture<Payload> quiet = write(nodes.get(1).quietGroup());
         for (int bursts = 0; !quiet.isDone(); bursts++) {
             if (bursts * BURST_INTERVAL_NANOS > plan.options().proposalTimeout().toNanos()) {
@@ -121,6 +123,7 @@ final class MemorySimulation {
             }
             sendBursts(1);
         }
+        light.checkServed();
         // A leader with a slow disk hands over.
         if (plan.slow() != Slow.DISK && !terms().equals(terms)) {
             throw new SimulationError("election without a fault: terms " + terms + ", " + terms());
@@ -163,8 +166,14 @@ final class MemorySimulation {
     }
 
     private void sendBursts(int bursts) {
+        sendBursts(bursts, node -> {});
+    }
+
+    private void sendBursts(int bursts, Consumer<MemoryNode> afterBurst) {
         for (int i = 0; i < bursts; i++) {
-            flood.burst(random.pick(running()));
+            MemoryNode flooded = random.pick(running());
+            flood.burst(flooded);
+            afterBurst.accept(flooded);
             // Queues are longest soon after a burst.
             long sampleNanos = random.nextLong(random.pick(List.of(MILLI, BURST_INTERVAL_NANOS)));
             runUntil(() -> false, sampleNanos);
