@@ -11,6 +11,7 @@ import dev.lockstep.raft.coordination.client.LeaseReaper;
 import dev.lockstep.raft.coordination.client.LeaseReporter;
 import dev.lockstep.raft.coordination.client.MemberLevels;
 import dev.lockstep.raft.coordination.client.QuotaKeeper;
+import dev.lockstep.raft.coordination.client.ShareKeeper;
 import dev.lockstep.raft.coordination.client.TokenWaiters;
 import dev.lockstep.raft.coordination.state.CoordinationMachine;
 import dev.lockstep.raft.coordination.state.LeaseTable;
@@ -403,6 +404,7 @@ public final class Coordination implements AutoCloseable {
         private static CoordinationMachine machineFor(RaftHost host) {
             CoordinationMachine machine = new CoordinationMachine();
             machine.quota().limitLocally(host.memory().limitBytes());
+            machine.shares().identifyWith(CoordinationPolicy::tenantOf);
             machine.features().watch(Map::of); // remote clients can propose before open returns
             return machine;
         }
@@ -418,6 +420,7 @@ public final class Coordination implements AutoCloseable {
             connection.loop().execute(levels::run);
             new LeaseReaper(connection, replica, machine.leases()).start();
             connection.loop().execute(new QuotaKeeper(connection, replica, machine.quota())::run);
+            connection.loop().execute(new ShareKeeper(connection, host, replica, machine.shares())::start);
             Connection.always(DirectCalls.start(replica::stopped), coordination::startClosing);
             return coordination;
         }

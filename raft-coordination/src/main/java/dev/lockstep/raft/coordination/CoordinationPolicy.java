@@ -4,6 +4,7 @@ import dev.lockstep.raft.coordination.state.LeaseOwners;
 import dev.lockstep.raft.coordination.state.MapFormat;
 import dev.lockstep.raft.coordination.state.RequiredRights;
 import dev.lockstep.raft.coordination.state.Right;
+import dev.lockstep.raft.coordination.state.Tenant;
 import dev.lockstep.raft.coordination.state.Wire;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.AccessPolicy;
@@ -20,20 +21,28 @@ import org.jspecify.annotations.Nullable;
  * same owner name can renew or revoke those, bind keys to them, or acquire and release under them,
  * apart from members, clients without a policy, and {@link Builder#revokeLeases}. These leases need
  * feature level 2 on all members.
+ *
+ * <p>Clients with a policy share the group's quotas. A client is charged for its owner's leases and
+ * for what lies under the prefixes that it may write, and can grow only while it then holds at most
+ * seven times what stays free.
  */
 public final class CoordinationPolicy implements AccessPolicy {
     private static final CoordinationPolicy READ_ONLY = builder("read-only").readAll().build();
     private static final List<Right> FORCED_REVOCATION =
             List.of(Right.REVOCATION, Right.INSPECTION);
 
-    private final long owner;
+    private final Tenant tenant;
     private final boolean readsAll;
     private final List<Right> rights;
 
     private CoordinationPolicy(Builder builder) {
-        owner = LeaseOwners.ownerId(builder.owner);
+        tenant = Tenant.of(builder.owner, builder.rights);
         readsAll = builder.readsAll;
         rights = List.copyOf(builder.rights);
+    }
+
+    static @Nullable Tenant tenantOf(AccessPolicy policy) {
+        return policy instanceof CoordinationPolicy own ? own.tenant : null;
     }
 
     /** Returns a policy with {@link Builder#readAll} only. It allows no session and no lease. */
@@ -62,7 +71,7 @@ public final class CoordinationPolicy implements AccessPolicy {
         if (needed == null || !hasAll(needed) || !mayWrite()) {
             return null;
         }
-        return needed.contains(Right.OWN_LEASES) ? LeaseOwners.wrap(owner, command) : command;
+        return needed.contains(Right.OWN_LEASES) ? LeaseOwners.wrap(tenant.id(), command) : command;
     }
 
     @Override

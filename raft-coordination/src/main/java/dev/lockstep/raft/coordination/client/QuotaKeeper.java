@@ -58,8 +58,8 @@ public final class QuotaKeeper {
                 warnOfSmallestMember(members, wanted);
             }
             propose(Quota.set(wanted));
-        } else if (++checks % CHECKS_PER_EVICTION == 0 && current == 0 && areLimitersNearlyFull()) {
-            // Only commands drop refilled buckets, and the local check may refuse them all.
+        } else if (++checks % CHECKS_PER_EVICTION == 0 && areLimitersNearlyFull()) {
+            // Only commands drop refilled buckets, and the checks of proposals may refuse them all.
             propose(LeaseTable.renew(List.of()));
         }
     }

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -46,13 +47,14 @@ public final class BucketTable implements Structure {
     private static final int RESERVATION_BYTES = 88;
 
     private final AtomicLong heapBytes = new AtomicLong();
-    private final Map<RateLimit, Bucket> buckets = new ConcurrentSkipListMap<>(ORDER);
+    private final NavigableMap<RateLimit, Bucket> buckets = new ConcurrentSkipListMap<>(ORDER);
     private final TreeSet<Bucket> byFullTime =
             new TreeSet<>(
                     Comparator.comparingLong(Bucket::fullAtMillis)
                             .thenComparing(Bucket::limit, ORDER));
 
-    private final Map<RateLimit, Reservations> reservations = new TreeMap<>(ORDER);
+    private final Map<RateLimit, Reservations> reservations = new ConcurrentSkipListMap<>(ORDER);
+    private final PrefixAccounts accounts;
 
     private record Bucket(RateLimit limit, long missingUnits, long atMillis) {
         long fullAtMillis() {
@@ -66,7 +68,9 @@ public final class BucketTable implements Structure {
         }
     }
 
-    BucketTable() {}
+    BucketTable(PrefixAccounts accounts) {
+        this.accounts = accounts;
+    }
 
     /** Encodes a command whose response is the tokens left, the time to wait and the log time. */
     public static Payload request(RateLimit limit, int tokens) {
@@ -87,6 +91,28 @@ public final class BucketTable implements Structure {
     @Override
     public long heapBytes() {
         return heapBytes.get();
+    }
+
+    @Override
+    public long heapBytesUnder(Right right) {
+        String prefix = right.prefix();
+        if (prefix.isEmpty() || prefix.length() > Wire.MAX_NAME_LENGTH) {
+            return prefix.isEmpty() ? heapBytes() : 0;
+        }
+        long sum = 0;
+        for (RateLimit limit : buckets.tailMap(new RateLimit(prefix, 1, 1, 1), true).keySet()) {
+            if (!limit.name().startsWith(prefix)) {
+                break;
+            }
+            Reservations pending = reservations.get(limit);
+            sum += bytesOf(limit) + (pending == null ? 0 : bytesOf(limit, pending));
+        }
+        return sum;
+    }
+
+    private void charge(RateLimit limit, long deltaBytes) {
+        heapBytes.addAndGet(deltaBytes);
+        accounts.add(pool(), "", limit.name(), deltaBytes);
     }
 
     @Override
@@ -176,7 +202,7 @@ public final class BucketTable implements Structure {
         Reservations pending = reservations.computeIfAbsent(limit, unused -> new Reservations());
         long beforeBytes = bytesOf(limit, pending);
         change.accept(pending);
-        heapBytes.addAndGet(bytesOf(limit, pending) - beforeBytes);
+        charge(limit, bytesOf(limit, pending) - beforeBytes);
         if (pending.size() == 0) {
             reservations.remove(limit);
         }
@@ -195,7 +221,7 @@ public final class BucketTable implements Structure {
         if (previous != null) {
             byFullTime.remove(previous);
         } else {
-            heapBytes.addAndGet(bytesOf(bucket.limit()));
+            charge(bucket.limit(), bytesOf(bucket.limit()));
         }
         byFullTime.add(bucket);
     }
@@ -212,7 +238,7 @@ public final class BucketTable implements Structure {
             settle(first.limit(), nowMillis);
             byFullTime.remove(first);
             buckets.remove(first.limit());
-            heapBytes.addAndGet(-bytesOf(first.limit()));
+            charge(first.limit(), -bytesOf(first.limit()));
         }
     }
 

@@ -4,6 +4,8 @@ import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.runtime.request.KeepAliveMachine;
+import dev.lockstep.raft.runtime.request.SharedQuotaMachine;
+import dev.lockstep.raft.spi.AccessPolicy;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.PublishingStateMachine;
@@ -20,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * The state machine of a coordination group. It routes requests to its structures and issues
  * tokens.
  */
-public final class CoordinationMachine implements PublishingStateMachine, KeepAliveMachine {
+public final class CoordinationMachine implements PublishingStateMachine, KeepAliveMachine, SharedQuotaMachine {
     private static final int SNAPSHOT_VERSION = 1;
 
     /** Adds the quota. Used only while there is one, because older versions reject it. */
@@ -39,23 +41,28 @@ public final class CoordinationMachine implements PublishingStateMachine, KeepAl
 
     private final Map<Integer, Structure> structures = new TreeMap<>();
     private final LeaseTable leases = new LeaseTable();
-    private final BucketTable buckets = new BucketTable();
+    private final PrefixAccounts accounts = new PrefixAccounts(structures.values());
+    private final BucketTable buckets = new BucketTable(accounts);
     private final Quota quota = new Quota(structures.values());
     private final FeatureGate features = new FeatureGate();
     private final MapTable maps;
+    private final QuotaShares shares;
     private long lastToken;
 
     public CoordinationMachine() {
         structures.put(Wire.LEASES, leases);
         PermitTable permits = new PermitTable();
         structures.put(Wire.PERMITS, permits);
-        maps = new MapTable(permits);
+        maps = new MapTable(permits, accounts);
         structures.put(MapFormat.ID, maps);
-        structures.put(CounterTable.ID, new CounterTable());
+        structures.put(CounterTable.ID, new CounterTable(accounts));
         structures.put(BucketTable.ID, buckets);
-        structures.put(LatchTable.ID, new LatchTable());
+        structures.put(LatchTable.ID, new LatchTable(accounts));
         structures.put(InspectionFormat.ID, new Inspection(leases, permits, maps));
-        structures.put(LeaseOwners.ID, new LeaseOwners(in -> structure(in).decode(in)));
+        LeaseOwners owners = new LeaseOwners(in -> structure(in).decode(in), permits);
+        structures.put(LeaseOwners.ID, owners);
+        permits.onSizeChange(owners::charge);
+        shares = new QuotaShares(quota, owners, accounts);
     }
 
     public LeaseTable leases() {
@@ -64,6 +71,10 @@ public final class CoordinationMachine implements PublishingStateMachine, KeepAl
 
     public Quota quota() {
         return quota;
+    }
+
+    public QuotaShares shares() {
+        return shares;
     }
 
     public FeatureGate features() {
@@ -80,6 +91,21 @@ public final class CoordinationMachine implements PublishingStateMachine, KeepAl
         Structure.Operation operation = decode(command);
         features.checkProposal(operation.featureLevel());
         quota.checkProposal(poolOf(command), operation);
+    }
+
+    @Override
+    public @Nullable Runnable reserve(List<AccessPolicy> policies, Payload command) {
+        Tenant tenant = shares.tenantOf(policies, command);
+        if (tenant == null) {
+            return null;
+        }
+        long growth;
+        try {
+            growth = decode(command).growthBytes();
+        } catch (IllegalArgumentException malformed) {
+            return null; // validateProposal refuses it
+        }
+        return growth <= 0 ? null : shares.reserve(tenant, poolOf(command), growth, command);
     }
 
     /** Commands that keep leases alive or free them must not wait for memory. */
@@ -119,6 +145,7 @@ public final class CoordinationMachine implements PublishingStateMachine, KeepAl
         if (operation.featureLevel() > features.appliedLevel()) {
             features.setAppliedLevel(operation.featureLevel());
         }
+        accounts.recountNew();
         buckets.evictFull(command.timestampMillis());
         String refusal = quota.refusal(poolOf(command.payload()), operation);
         if (refusal != null) {
@@ -215,6 +242,7 @@ public final class CoordinationMachine implements PublishingStateMachine, KeepAl
             }
         }
         features.setAppliedLevel(extended ? MemberCapabilities.EXTENDED_COORDINATION : 0);
+        accounts.recountAll();
     }
 
     private final class CommandContext implements Structure.Context {

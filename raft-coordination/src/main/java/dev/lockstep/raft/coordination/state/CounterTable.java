@@ -5,10 +5,11 @@ import dev.lockstep.raft.spi.SnapshotSource;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.Map;
-import java.util.SortedMap;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /** Holds the atomic longs that are not zero. Every command responds with the previous value. */
 public final class CounterTable implements Structure {
@@ -22,9 +23,12 @@ public final class CounterTable implements Structure {
     private static final int COUNTER_BYTES = 64;
 
     private final AtomicLong heapBytes = new AtomicLong();
-    private final SortedMap<String, Long> values = new ConcurrentSkipListMap<>();
+    private final NavigableMap<String, Long> values = new ConcurrentSkipListMap<>();
+    private final PrefixAccounts accounts;
 
-    CounterTable() {}
+    CounterTable(PrefixAccounts accounts) {
+        this.accounts = accounts;
+    }
 
     public static Payload add(String name, long delta) {
         return request(ADD, name, delta);
@@ -62,6 +66,18 @@ public final class CounterTable implements Structure {
     @Override
     public long heapBytes() {
         return heapBytes.get();
+    }
+
+    @Override
+    public long heapBytesUnder(Right right) {
+        return right.scope() == Right.Scope.NAMES
+                ? list(right.prefix(), "").mapToLong(each -> bytesOf(each.getKey())).sum()
+                : 0;
+    }
+
+    /** Returns the atomic longs whose names have a prefix and sort after a name. */
+    Stream<Map.Entry<String, Long>> list(String prefix, String after) {
+        return Wire.withPrefix(values, prefix, after);
     }
 
     @Override
@@ -104,8 +120,9 @@ public final class CounterTable implements Structure {
 
     private Payload store(String name, long value) {
         Long previous = value == 0 ? values.remove(name) : values.put(name, value);
-        heapBytes.addAndGet(
-                (value == 0 ? 0 : bytesOf(name)) - (previous == null ? 0 : bytesOf(name)));
+        long deltaBytes = (value == 0 ? 0 : bytesOf(name)) - (previous == null ? 0 : bytesOf(name));
+        heapBytes.addAndGet(deltaBytes);
+        accounts.add(pool(), "", name, deltaBytes);
         return Payload.of(previous == null ? 0 : previous);
     }
 

@@ -6,10 +6,11 @@ import dev.lockstep.raft.spi.SnapshotSource;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.Map;
-import java.util.SortedMap;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /**
  * Holds the countdown latches that are not zero. Each setting starts a round with a unique number,
@@ -26,7 +27,8 @@ public final class LatchTable implements Structure {
     private static final int LATCH_BYTES = 72;
 
     private final AtomicLong heapBytes = new AtomicLong();
-    private final SortedMap<String, State> latches = new ConcurrentSkipListMap<>();
+    private final NavigableMap<String, State> latches = new ConcurrentSkipListMap<>();
+    private final PrefixAccounts accounts;
 
     /** The response to every request, which is the state before it, and the data of an event. */
     public record State(int count, long round) {
@@ -49,7 +51,9 @@ public final class LatchTable implements Structure {
         }
     }
 
-    LatchTable() {}
+    LatchTable(PrefixAccounts accounts) {
+        this.accounts = accounts;
+    }
 
     public static Payload trySet(String name, int count) {
         return Wire.request(
@@ -97,6 +101,18 @@ public final class LatchTable implements Structure {
     }
 
     @Override
+    public long heapBytesUnder(Right right) {
+        return right.scope() == Right.Scope.NAMES
+                ? list(right.prefix(), "").mapToLong(each -> bytesOf(each.getKey())).sum()
+                : 0;
+    }
+
+    /** Returns the latches whose names have a prefix and sort after a name. */
+    Stream<Map.Entry<String, State>> list(String prefix, String after) {
+        return Wire.withPrefix(latches, prefix, after);
+    }
+
+    @Override
     public Operation decode(DataInputStream in) throws IOException {
         int code = in.readByte();
         String name = Wire.checkName(in.readUTF());
@@ -128,16 +144,25 @@ public final class LatchTable implements Structure {
         if (before.count() > 1) {
             latches.put(name, new State(before.count() - 1, before.round()));
         } else if (before.count() == 1) {
-            latches.remove(name);
-            heapBytes.addAndGet(-bytesOf(name));
-            context.events().publish(topic(name), State.OPEN.encode());
+            open(name, context);
         }
         return before.encode();
     }
 
+    private void open(String name, Context context) {
+        latches.remove(name);
+        charge(name, -bytesOf(name));
+        context.events().publish(topic(name), State.OPEN.encode());
+    }
+
+    private void charge(String name, long deltaBytes) {
+        heapBytes.addAndGet(deltaBytes);
+        accounts.add(pool(), "", name, deltaBytes);
+    }
+
     private void add(String name, State state) {
         latches.put(name, state);
-        heapBytes.addAndGet(bytesOf(name));
+        charge(name, bytesOf(name));
     }
 
     private State state(String name) {

@@ -13,7 +13,9 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Records which restricted client was granted a lease. Lease IDs are easy to guess, so the host
@@ -31,8 +33,13 @@ public final class LeaseOwners implements Structure {
     private final Wire.Reader<Operation> commands;
     private final AtomicLong heapBytes = new AtomicLong();
     private final Map<Long, Long> owners = new TreeMap<>();
+    private final PermitTable permits;
 
-    LeaseOwners(Wire.Reader<Operation> commands) {
+    /** The bytes of each owner's leases, holders and waiters. Derived, and in no snapshot. */
+    private final Map<Long, Long> heldBytes = new ConcurrentHashMap<>();
+
+    LeaseOwners(Wire.Reader<Operation> commands, PermitTable permits) {
+        this.permits = permits;
         this.commands = commands;
     }
 
@@ -51,6 +58,13 @@ public final class LeaseOwners implements Structure {
         ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + command.size());
         bytes.put((byte) ID).put((byte) AS_OWNER).putLong(owner).put(command.asByteBuffer());
         return Payload.wrap(bytes.array());
+    }
+
+    /** Returns the owner of a wrapped command, or null for any other. */
+    static @Nullable Long ownerOf(Payload command) {
+        return unwrap(command).size() == command.size()
+                ? null
+                : command.from(2).asByteBuffer().getLong();
     }
 
     /** Returns the command within a wrapped one, or else the argument. */
@@ -81,11 +95,29 @@ public final class LeaseOwners implements Structure {
                         context -> {
                             Payload response = inner.apply(new OwnerContext(context, owner));
                             if (grants) {
-                                owners.put(response.asLong(), owner);
+                                add(response.asLong(), owner);
                                 count();
                             }
                             return response;
                         }));
+    }
+
+    private void add(long lease, long owner) {
+        owners.put(lease, owner);
+        charge(lease, LeaseTable.LEASE_BYTES + ENTRY_BYTES + permits.heapBytesOf(lease));
+    }
+
+    /** Records a change of the bytes under a lease, if the lease has an owner. */
+    void charge(long lease, long deltaBytes) {
+        Long owner = owners.get(lease);
+        if (owner != null && deltaBytes != 0) {
+            heldBytes.merge(owner, deltaBytes, (held, more) -> held + more == 0 ? null : held + more);
+        }
+    }
+
+    /** Returns the bytes by owner ID. Any thread may read the result. */
+    Map<Long, Long> heldBytes() {
+        return heldBytes;
     }
 
     private void count() {
@@ -109,6 +141,7 @@ public final class LeaseOwners implements Structure {
 
     @Override
     public void leaseEnded(long lease, Context context) {
+        charge(lease, -LeaseTable.LEASE_BYTES - ENTRY_BYTES); // the permits have ended before
         owners.remove(lease);
         count();
     }
@@ -121,6 +154,7 @@ public final class LeaseOwners implements Structure {
     @Override
     public void restore(DataInputStream in) {
         owners.clear();
+        heldBytes.clear();
         count();
     }
 
@@ -139,7 +173,7 @@ public final class LeaseOwners implements Structure {
     @Override
     public void restoreExtension(DataInputStream in) throws IOException {
         for (int left = in.readInt(); left > 0; left--) {
-            owners.put(in.readLong(), in.readLong());
+            add(in.readLong(), in.readLong());
         }
         count();
     }

@@ -33,7 +33,7 @@ public final class LeaseTable implements Structure {
     private static final int EXPIRE = 4;
 
     /** A row, its map entry and the leader's countdown. */
-    private static final int LEASE_BYTES = 200;
+    static final int LEASE_BYTES = 200;
 
     private static final int REVOKED_BYTES = 64;
 

@@ -50,6 +50,7 @@ final class MapTable implements Structure {
     private final NavigableMap<String, Keys> maps = new ConcurrentSkipListMap<>();
     private final KeyDeadlines deadlines = new KeyDeadlines();
     private final PermitTable permits;
+    private final PrefixAccounts accounts;
 
     /** Sorted, so that a restored replica publishes a lease's deletes in the same order. */
     private final TreeSet<Binding> bindings =
@@ -65,7 +66,8 @@ final class MapTable implements Structure {
         long revision;
     }
 
-    MapTable(PermitTable permits) {
+    MapTable(PermitTable permits, PrefixAccounts accounts) {
+        this.accounts = accounts;
         this.permits = permits;
     }
 
@@ -77,6 +79,21 @@ final class MapTable implements Structure {
     @Override
     public long heapBytes() {
         return heapBytes.get();
+    }
+
+    @Override
+    public long heapBytesUnder(Right right) {
+        Keys keys = right.scope() == Right.Scope.KEYS ? maps.get(right.map()) : null;
+        return keys == null
+                ? 0
+                : Wire.withPrefix(keys.entries, right.prefix(), "")
+                        .mapToLong(each -> storedBytes(right.map(), each.getValue()))
+                        .sum();
+    }
+
+    private void charge(String map, String key, long deltaBytes) {
+        heapBytes.addAndGet(deltaBytes);
+        accounts.add(pool(), map, key, deltaBytes);
     }
 
     /** Returns the expiry that deletes the next key, or null if no key has a TTL. */
@@ -221,7 +238,7 @@ final class MapTable implements Structure {
     private void setDeadline(String map, String key, long atMillis) {
         String storedKey = Objects.requireNonNull(get(map, key)).key();
         deadlines.add(new Deadline(maps.ceilingKey(map), storedKey, atMillis));
-        heapBytes.addAndGet(KeyDeadlines.DEADLINE_BYTES);
+        charge(map, key, KeyDeadlines.DEADLINE_BYTES);
     }
 
     private Payload expire(Context context) {
@@ -261,10 +278,10 @@ final class MapTable implements Structure {
         KeyValue before = keys.entries.get(key);
         if (before != null) {
             key = before.key(); // the index keeps this instance
-            heapBytes.addAndGet(-bytesOf(map, before));
+            charge(map, key, -bytesOf(map, before));
             bindings.remove(new Binding(before.lease(), map, key));
             if (deadlines.remove(map, key)) {
-                heapBytes.addAndGet(-KeyDeadlines.DEADLINE_BYTES);
+                charge(map, key, -KeyDeadlines.DEADLINE_BYTES);
             }
         }
         KeyValue after = null;
@@ -287,7 +304,7 @@ final class MapTable implements Structure {
 
     private void insert(String map, Keys keys, KeyValue entry) {
         keys.entries.put(entry.key(), entry);
-        heapBytes.addAndGet(bytesOf(map, entry));
+        charge(map, entry.key(), bytesOf(map, entry));
         if (entry.lease() != 0) {
             bindings.add(new Binding(entry.lease(), map, entry.key()));
         }

@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 
 /**
  * The permit queues behind locks, read-write locks, elections and semaphores.
@@ -55,11 +56,17 @@ public final class PermitTable implements Structure {
     private final AtomicLong heapBytes = new AtomicLong();
     private final NavigableMap<String, PermitQueue> queues = new TreeMap<>();
     private final Map<Long, Owner> owners = new ConcurrentSkipListMap<>();
+    private BiConsumer<Long, Long> sizeListener = (lease, deltaBytes) -> {};
 
     private static final class Owner {
+        final long lease;
         final Map<Long, Ticket> tickets = new ConcurrentSkipListMap<>();
         final NavigableSet<Long> finished = new TreeSet<>();
         long floor;
+
+        Owner(long lease) {
+            this.lease = lease;
+        }
     }
 
     public static Payload acquire(
@@ -155,6 +162,26 @@ public final class PermitTable implements Structure {
         return heapBytes.get();
     }
 
+    /** Sets a listener that gets a lease and each change of the bytes under it. */
+    void onSizeChange(BiConsumer<Long, Long> listener) {
+        sizeListener = listener;
+    }
+
+    /** Returns the bytes under a lease. */
+    long heapBytesOf(long lease) {
+        Owner owner = owners.get(lease);
+        return owner == null
+                ? 0
+                : OWNER_BYTES
+                        + (long) owner.finished.size() * FINISHED_BYTES
+                        + owner.tickets.values().stream().mapToLong(PermitTable::bytesOf).sum();
+    }
+
+    private void charge(long lease, long deltaBytes) {
+        heapBytes.addAndGet(deltaBytes);
+        sizeListener.accept(lease, deltaBytes);
+    }
+
     @Override
     public Operation decode(DataInputStream in) throws IOException {
         int operation = in.readUnsignedByte();
@@ -217,12 +244,12 @@ public final class PermitTable implements Structure {
 
     private void addTicket(Owner owner, Ticket ticket) {
         owner.tickets.put(ticket.sequence(), ticket);
-        heapBytes.addAndGet(bytesOf(ticket));
+        charge(owner.lease, bytesOf(ticket));
     }
 
     private void finish(Owner owner, long sequence) {
         if (owner.finished.add(sequence)) {
-            heapBytes.addAndGet(FINISHED_BYTES);
+            charge(owner.lease, FINISHED_BYTES);
         }
     }
 
@@ -289,7 +316,7 @@ public final class PermitTable implements Structure {
     public void leaseEnded(long lease, Context context) {
         Owner owner = owners.remove(lease);
         if (owner != null) {
-            heapBytes.addAndGet(-OWNER_BYTES - (long) owner.finished.size() * FINISHED_BYTES);
+            charge(lease, -OWNER_BYTES - (long) owner.finished.size() * FINISHED_BYTES);
             remove(owner.tickets.values(), context);
         }
     }
@@ -301,7 +328,7 @@ public final class PermitTable implements Structure {
             PermitQueue queue = queueOf(ticket);
             before.putIfAbsent(ticket.request().queue(), queue.status());
             queue.remove(ticket);
-            heapBytes.addAndGet(-bytesOf(ticket));
+            charge(ticket.lease(), -bytesOf(ticket));
         }
         before.forEach((name, status) -> promote(name, status, context));
     }
@@ -334,14 +361,14 @@ public final class PermitTable implements Structure {
     private Owner owner(long lease, long floor) {
         Owner owner = owners.get(lease);
         if (owner == null) {
-            owner = new Owner();
+            owner = new Owner(lease);
             owners.put(lease, owner);
-            heapBytes.addAndGet(OWNER_BYTES);
+            charge(lease, OWNER_BYTES);
         }
         int finishedBefore = owner.finished.size();
         owner.floor = Math.max(owner.floor, floor);
         owner.finished.headSet(owner.floor).clear();
-        heapBytes.addAndGet((long) (owner.finished.size() - finishedBefore) * FINISHED_BYTES);
+        charge(lease, (long) (owner.finished.size() - finishedBefore) * FINISHED_BYTES);
         return owner;
     }
 

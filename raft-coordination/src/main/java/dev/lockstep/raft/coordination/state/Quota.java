@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -128,9 +129,32 @@ public final class Quota {
         // Pending growth is overestimated, so it counts only in a burst of more than the quota.
         long used = usedBytes(pool) + Math.max(0, pendingBytes.get() - local);
         if (growth > pool.limitBytes(local) - used) {
-            throw new NotDone(NotDone.Reason.REFUSED, pool.refusal(used, growth, local));
+            throw new NotDone(NotDone.Reason.REFUSED, explain(pool, used, growth, local));
         }
         pendingBytes.addAndGet(growth);
+    }
+
+    /** Describes a refusal that does not enter the log, and may differ between versions. */
+    String explain(QuotaPool pool, long usedBytes, long growthBytes, long quotaBytes) {
+        return QuotaPool.withListing(pool.refusal(usedBytes, growthBytes, quotaBytes))
+                + (pool == QuotaPool.DATA ? ". " + describeData() : "");
+    }
+
+    /** Returns a sentence that names what fills the pool for data, largest first. */
+    String describeData() {
+        return structures.stream()
+                .filter(each -> each.pool() == QuotaPool.DATA)
+                .map(each -> Map.entry(kindOf(each), each.heapBytes()))
+                .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
+                .map(each -> each.getValue() + " bytes of " + each.getKey())
+                .collect(Collectors.joining(", ", "It holds ", ""));
+    }
+
+    private static String kindOf(Structure data) {
+        if (data instanceof LatchTable) {
+            return "latches";
+        }
+        return data instanceof CounterTable ? "atomic longs" : "maps";
     }
 
     /** Returns why a committed command must not run, or null. Deterministic. */

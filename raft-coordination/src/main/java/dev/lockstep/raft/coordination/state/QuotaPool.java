@@ -6,18 +6,21 @@ package dev.lockstep.raft.coordination.state;
  * new feature level.
  */
 public enum QuotaPool {
-    DATA(1, "maps and atomic longs", "Delete or shrink keys"),
-    LEASES(2, "leases, holders and waiters", "Release some"),
-    RATE_LIMITERS(4, "rate limiters", "Wait until some have refilled");
+    DATA(1, "maps and atomic longs", "Delete or shrink keys",
+ "'lockstep map list', 'lockstep atomic-longs list' and 'lockstep latches list' list what fills it"),
+    LEASES(2, "leases, holders and waiters", "Release some", "'lockstep leases list' and 'lockstep locks list' list what fills it"),
+    RATE_LIMITERS(4, "rate limiters", "Wait until some have refilled", "Only rate limiters that are not full take space");
 
     private final int divisor;
     private final String contents;
     private final String remedy;
+    private final String listing;
 
-    QuotaPool(int divisor, String contents, String remedy) {
+    QuotaPool(int divisor, String contents, String remedy, String listing) {
         this.divisor = divisor;
         this.contents = contents;
         this.remedy = remedy;
+        this.listing = listing;
     }
 
     /** Returns this pool's limit under a group's quota. */
@@ -30,9 +33,28 @@ public enum QuotaPool {
         return 48 + 2L * text.length();
     }
 
+    private String subject() {
+        return "the coordination group's quota for " + contents;
+    }
+
+    /** Adds to a {@link #refusal} the commands that list the contents of its pool. */
+    static String withListing(String refusal) {
+        for (QuotaPool pool : values()) {
+            if (refusal.startsWith(pool.subject())) {
+                return refusal + ". " + pool.listing + ", and 'lockstep resources' shows who holds it";
+            }
+        }
+        return refusal;
+    }
+
+    /** Returns whether a message refuses a committed command that would have grown this pool. */
+    public boolean isRefusalOfCommitted(String message) {
+        return message.startsWith(subject()) && message.endsWith(" holds it");
+    }
+
+    /** The text is a command's response, which replicas of all versions must compute alike. */
     String refusal(long usedBytes, long growthBytes, long quotaBytes) {
-        return "the coordination group's quota for "
-                + contents
+        return subject()
                 + " is "
                 + limitBytes(quotaBytes)
                 + " bytes, of which "

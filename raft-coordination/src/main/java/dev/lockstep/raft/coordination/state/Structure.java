@@ -22,6 +22,14 @@ public interface Structure {
     /** Returns the estimated heap of the state. Deterministic, and callable on any thread. */
     long heapBytes();
 
+    /**
+     * Returns the part of {@link #heapBytes} that lies under a right's prefix. It visits all of that
+     * part. Other threads may call it while commands are applied, and then get an estimate.
+     */
+    default long heapBytesUnder(Right right) {
+        return 0;
+    }
+
     /** Evaluates a query. An exception fails only this read. */
     Payload query(DataInputStream in) throws IOException;
 

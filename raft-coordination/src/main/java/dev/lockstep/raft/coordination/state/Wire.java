@@ -11,6 +11,12 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Spliterator;
+import java.util.Spliterators;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 /** The framing of commands and responses. See docs/internals/coordination-format.md. */
 public final class Wire {
@@ -83,6 +89,19 @@ public final class Wire {
         return name;
     }
 
+    /** Returns the entries whose names have a prefix and sort after another name, lazily. */
+    static <V> Stream<Map.Entry<String, V>> withPrefix(
+            NavigableMap<String, V> byName, String prefix, String after) {
+        Map<String, V> tail =
+                after.compareTo(prefix) < 0
+                        ? byName.tailMap(prefix, true)
+                        : byName.tailMap(after, false);
+        // The size of a concurrent view takes a scan, which its own stream would ask for.
+        return StreamSupport.stream(
+                        Spliterators.spliteratorUnknownSize(tail.entrySet().iterator(), Spliterator.ORDERED), false)
+                .takeWhile(entry -> entry.getKey().startsWith(prefix));
+    }
+
     public static void writeLongs(DataOutputStream out, Collection<Long> values)
             throws IOException {
         out.writeInt(values.size());
@@ -120,7 +139,7 @@ public final class Wire {
                 && response.byteAt(0) == OVER_QUOTA
                 && ((response.byteAt(1) & 0xff) << 8 | (response.byteAt(2) & 0xff))
                         == response.size() - 3) {
-            throw new NotDone(NotDone.Reason.REFUSED, response.from(3).asString());
+            throw new NotDone(NotDone.Reason.REFUSED, QuotaPool.withListing(response.from(3).asString()));
         }
         if (response.size() == 0 || response.byteAt(0) != 0) {
             throw new NotDone(

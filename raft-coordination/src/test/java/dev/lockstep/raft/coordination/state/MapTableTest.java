@@ -224,7 +224,7 @@ class MapTableTest {
     }
 
     private int level(Transaction transaction) {
-        MapTable maps = new MapTable(new PermitTable());
+        MapTable maps = new MapTable(new PermitTable(), new PrefixAccounts(List.of()));
         return Wire.decode(MapFormat.commit("m", transaction).from(1), maps::decode).featureLevel();
     }
 
