@@ -58,7 +58,11 @@ final class AdminRoutes implements AutoCloseable {
             Route.Kind kind =
                     switch (path) {
                         case "/v1/backup" -> Route.Kind.DOWNLOAD;
-                        case "/v1/map/get", "/v1/map/list", "/v1/map/watch" -> Route.Kind.DATA;
+                        case "/v1/map/get",
+                                "/v1/map/list",
+                                "/v1/map/watch",
+                                "/v1/atomic-longs/list" ->
+                                Route.Kind.DATA;
                         default -> Route.Kind.CHANGE;
                     };
             routes.put(path, call(kind, request -> api.post(path, request.body())));

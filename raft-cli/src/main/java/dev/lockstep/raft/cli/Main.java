@@ -113,6 +113,8 @@ public final class Main {
                         .addSubcommand(new LocksCommand(connection, output))
                         .addSubcommand(new LeasesCommand(connection, output))
                         .addSubcommand(new MapCommand(connection, output))
+                        .addSubcommand(new LatchesCommand(connection, output))
+                        .addSubcommand(new AtomicLongsCommand(connection, output))
                         .addSubcommand(storage)
                         .registerConverter(NodeId.class, converter(NodeId::of))
                         .registerConverter(GroupId.class, converter(GroupId::of))

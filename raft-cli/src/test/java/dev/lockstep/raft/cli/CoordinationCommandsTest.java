@@ -40,6 +40,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -188,6 +189,42 @@ class CoordinationCommandsTest {
         assertThat(coordination.map("services").get("api")).isEmpty();
         assertThat(audit.get(audit.size() - 1))
                 .contains("by token", "\"force\":true", ": 200 ", "\"client\":\"n1\"");
+    }
+
+    @Test
+    void latchesAndAtomicLongsAreListedAndDeleted() throws IOException {
+        start("n1");
+        IntStream.range(0, 501) // more than one request deletes
+                .mapToObj(i -> coordination.countDownLatch("job/" + i).trySetCountAsync(8))
+                .toList()
+                .forEach(CompletableFuture::join);
+        coordination.countDownLatch(HOSTILE).trySetCount(3);
+        coordination.atomicLong("job/a").set(Long.MIN_VALUE);
+        coordination.atomicLong("kept").set(7);
+
+        assertThat(run("latches list job/").out()).hasLineCount(502);
+        assertThat(run("latches list", HOSTILE).prints(ESCAPED).out()).hasLineCount(2);
+        run("--json atomic-longs list job/").prints("\"" + Long.MIN_VALUE + "\"");
+        Map<String, String> anonymous = Map.of("LOCKSTEPCTL_ENDPOINTS", endpoint("n1"));
+        Run.of(anonymous, "latches list job/500").prints("job/500");
+        for (String command :
+                List.of(
+                        "atomic-longs list",
+                        "atomic-longs delete kept --yes",
+                        "latches delete job/1 --yes")) {
+            Run.of(anonymous, command).fails(5, "needs credentials");
+        }
+        run("latches delete --yes").fails(2, "NAME or --prefix");
+        answering("no\n", "latches delete --prefix job/").fails(3, "not confirmed");
+
+        run("latches delete --prefix job/ --yes").prints("deleted 501 latches");
+        run("latches delete --yes", HOSTILE).prints("deleted 1 latch");
+        run("latches delete --yes absent").prints("deleted 0 latches");
+        run("atomic-longs delete --prefix job/ --yes").prints("deleted 1 atomic long");
+        assertThat(coordination.atomicLong("kept").get()).isEqualTo(7);
+        run("resources").prints("coordination/locks/data");
+        run("atomic-longs delete kept --yes").prints("deleted 1 atomic long");
+        assertThat(coordination.quotas().get("data").usedBytes()).isZero();
     }
 
     @Test

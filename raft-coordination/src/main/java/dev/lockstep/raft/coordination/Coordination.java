@@ -123,7 +123,7 @@ public final class Coordination implements AutoCloseable {
         return group;
     }
 
-    /** Returns an operator's view of the group's locks, leases and maps. */
+    /** Returns an operator's view of the group's locks, leases, maps, latches and atomic longs. */
     public Inspector inspector() {
         return Inspector.of(group);
     }
@@ -420,7 +420,9 @@ public final class Coordination implements AutoCloseable {
             connection.loop().execute(levels::run);
             new LeaseReaper(connection, replica, machine.leases()).start();
             connection.loop().execute(new QuotaKeeper(connection, replica, machine.quota())::run);
-            connection.loop().execute(new ShareKeeper(connection, host, replica, machine.shares())::start);
+            connection
+                    .loop()
+                    .execute(new ShareKeeper(connection, host, replica, machine.shares())::start);
             Connection.always(DirectCalls.start(replica::stopped), coordination::startClosing);
             return coordination;
         }

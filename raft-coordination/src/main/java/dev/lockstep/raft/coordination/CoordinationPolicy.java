@@ -76,6 +76,9 @@ public final class CoordinationPolicy implements AccessPolicy {
 
     @Override
     public boolean allowsQuery(Payload query) {
+        if (RequiredRights.listsLatches(query) && has(Right.INSPECTION)) {
+            return true;
+        }
         List<Right> needed = RequiredRights.ofQuery(query);
         return needed != null && hasAll(needed);
     }
@@ -170,7 +173,7 @@ public final class CoordinationPolicy implements AccessPolicy {
 
         /**
          * Allows reading and following the locks, elections, semaphores, latches and atomic longs
-         * whose names have a prefix.
+         * whose names have a prefix, and listing such latches and atomic longs.
          */
         public Builder observe(String namePrefix) {
             return add(Right.names(false, Objects.requireNonNull(namePrefix, "namePrefix")));
@@ -182,7 +185,10 @@ public final class CoordinationPolicy implements AccessPolicy {
                     .add(Right.OWN_LEASES);
         }
 
-        /** Allows inspecting all locks, leases and map names, but not keys or values. */
+        /**
+         * Allows inspecting all locks, leases, latches and map names, but not keys, values or
+         * atomic longs.
+         */
         public Builder inspect() {
             return add(Right.INSPECTION);
         }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Internal retries never count down twice. Calls fail with {@link NotDone} or {@link
  * OutcomeUnknown}, and are refused until all members support latches. The count belongs to no
- * lease: it stays as it is if a participant dies.
+ * lease: it stays as it is if a participant dies, and takes space until {@link #delete}.
  */
 public final class DistributedCountDownLatch {
     private final Connection connection;
@@ -48,6 +48,15 @@ public final class DistributedCountDownLatch {
         return connection.await(
                 connection.submit(
                         LatchTable.countDown(name), DistributedCountDownLatch::decremented));
+    }
+
+    /**
+     * Sets the count to zero, which frees the latch's space, and returns whether it was not zero.
+     * Waiters return as if it had been counted down. Refused until all members run 0.4.0 or later.
+     */
+    public boolean delete() {
+        return !connection.await(
+                connection.submit(LatchTable.delete(name), DistributedCountDownLatch::wasZero));
     }
 
     /** Returns the count. */
@@ -86,6 +95,11 @@ public final class DistributedCountDownLatch {
     public CompletableFuture<Integer> countDownAsync() {
         return connection.submitAsync(
                 LatchTable.countDown(name), DistributedCountDownLatch::decremented);
+    }
+
+    /** Writes like {@link #delete} without blocking. */
+    public CompletableFuture<Boolean> deleteAsync() {
+        return connection.submitAsync(LatchTable.delete(name), before -> !wasZero(before));
     }
 
     /** Reads like {@link #getCount} without blocking. */

@@ -1,33 +1,40 @@
 package dev.lockstep.raft.coordination;
 
 import dev.lockstep.raft.coordination.client.Connection;
+import dev.lockstep.raft.coordination.inspect.AtomicLongInfo;
+import dev.lockstep.raft.coordination.inspect.LatchInfo;
 import dev.lockstep.raft.coordination.inspect.LeaseInfo;
 import dev.lockstep.raft.coordination.inspect.LockInfo;
 import dev.lockstep.raft.coordination.inspect.LockKind;
 import dev.lockstep.raft.coordination.inspect.MapInfo;
 import dev.lockstep.raft.coordination.inspect.Page;
+import dev.lockstep.raft.coordination.state.CounterTable;
 import dev.lockstep.raft.coordination.state.InspectionFormat;
+import dev.lockstep.raft.coordination.state.LatchTable;
 import dev.lockstep.raft.coordination.state.LeaseTable;
 import dev.lockstep.raft.coordination.state.Wire;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.node.GroupClient;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lists the locks, leases and maps of a coordination group, and revokes leases. Thread-safe, and
- * needs no closing.
+ * Lists the locks, leases, maps, latches and atomic longs of a coordination group, revokes leases,
+ * and deletes latches and atomic longs. Thread-safe, and needs no closing.
  *
  * <p>Reads are linearizable. A limit is between 1 and 1,000, and a page ends early at about 256
  * KiB. Futures fail like those of {@link GroupClient}, and complete on its threads, which dependent
- * stages must not block. Every call is safe to repeat.
+ * stages must not block. Every call is safe to repeat, but a repeated deletion also removes what
+ * was set in between.
  */
 public final class Inspector {
     private static final Logger AUDIT =
@@ -86,6 +93,77 @@ public final class Inspector {
     }
 
     /**
+     * Lists the countdown latches that are not zero.
+     *
+     * @param prefix the start of the names; empty for all
+     * @param after the name to start after; empty for the first page
+     */
+    public CompletableFuture<Page<LatchInfo>> latches(String prefix, String after, int limit) {
+        return read(InspectionFormat.latches(prefix, after, limit), InspectionFormat::latchPage);
+    }
+
+    /**
+     * Sets a latch to zero, which frees its space. Its waiters return as if it had been counted
+     * down.
+     *
+     * @return a future that completes with whether it was not zero. It fails with {@link NotDone}
+     *     ({@code REFUSED}) until all members run 0.4.0 or later
+     */
+    public CompletableFuture<Boolean> deleteLatch(String name) {
+        Wire.checkName(name);
+        return delete(LatchTable.delete(name), before -> LatchTable.State.decode(before).count());
+    }
+
+    /**
+     * Deletes the page of countdown latches that {@link #latches} lists, each like {@link
+     * #deleteLatch}.
+     *
+     * @return a future that completes with that page. If only a part may be deleted, it fails with
+     *     {@link OutcomeUnknown}
+     */
+    public CompletableFuture<Page<LatchInfo>> deleteLatches(
+            String prefix, String after, int limit) {
+        return latches(prefix, after, limit)
+                .thenCompose(page -> deleteAll(page, each -> deleteLatch(each.name())));
+    }
+
+    /**
+     * Lists the atomic longs that are not zero.
+     *
+     * @param prefix the start of the names; empty for all
+     * @param after the name to start after; empty for the first page
+     */
+    public CompletableFuture<Page<AtomicLongInfo>> atomicLongs(
+            String prefix, String after, int limit) {
+        return read(
+                InspectionFormat.atomicLongs(prefix, after, limit),
+                InspectionFormat::atomicLongPage);
+    }
+
+    /**
+     * Sets an atomic long to zero, which frees its space.
+     *
+     * @return a future that completes with whether it was not zero
+     */
+    public CompletableFuture<Boolean> deleteAtomicLong(String name) {
+        Wire.checkName(name);
+        return delete(CounterTable.set(name, 0), Payload::asLong);
+    }
+
+    /**
+     * Deletes the page of atomic longs that {@link #atomicLongs} lists, each like {@link
+     * #deleteAtomicLong}.
+     *
+     * @return a future that completes with that page. If only a part may be deleted, it fails with
+     *     {@link OutcomeUnknown}
+     */
+    public CompletableFuture<Page<AtomicLongInfo>> deleteAtomicLongs(
+            String prefix, String after, int limit) {
+        return atomicLongs(prefix, after, limit)
+                .thenCompose(page -> deleteAll(page, each -> deleteAtomicLong(each.name())));
+    }
+
+    /**
      * Makes the group refuse a lease's keep-alives. A connected holder learns of the loss within a
      * fifth of the TTL. Its locks pass on, and its keys are deleted, only when the TTL has run out,
      * so two clients never believe that they hold the same lock.
@@ -141,6 +219,36 @@ public final class Inspector {
                             }
                             return true;
                         });
+    }
+
+    private CompletableFuture<Boolean> delete(Payload command, ToLongFunction<Payload> previous) {
+        return group.propose(command)
+                .thenApply(response -> previous.applyAsLong(Wire.body(response)) != 0);
+    }
+
+    private static <T> CompletableFuture<Page<T>> deleteAll(
+            Page<T> page, Function<T, CompletableFuture<Boolean>> delete) {
+        List<CompletableFuture<Boolean>> calls = page.items().stream().map(delete).toList();
+        CompletableFuture<Page<T>> result = new CompletableFuture<>();
+        Connection.when(
+                CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new)),
+                done -> result.complete(page),
+                failure ->
+                        result.completeExceptionally(
+                                calls.stream().allMatch(Inspector::wasNotDone)
+                                        ? failure
+                                        : new OutcomeUnknown(
+                                                "only a part of the page may have been deleted ("
+                                                        + failure.getMessage()
+                                                        + "); delete it again")));
+        return result;
+    }
+
+    private static boolean wasNotDone(CompletableFuture<?> ended) {
+        return ended.handle(
+                        (value, failure) ->
+                                failure != null && RaftException.in(failure) instanceof NotDone)
+                .join();
     }
 
     private static <T> Optional<T> first(Page<T> page) {

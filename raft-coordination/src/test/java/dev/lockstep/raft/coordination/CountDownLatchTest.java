@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.lockstep.raft.coordination.inspect.LatchInfo;
 import dev.lockstep.raft.coordination.simulation.CoordinationSimulation;
 import dev.lockstep.raft.coordination.simulation.SimulatedClient;
 import dev.lockstep.raft.model.NotDone;
@@ -48,6 +49,34 @@ class CountDownLatchTest {
                         client.coordination().close();
                         assertThatThrownBy(() -> client.join(pending))
                                 .hasCauseInstanceOf(NotDone.class);
+                        return true;
+                    });
+        }
+    }
+
+    @Test
+    void deletionReleasesWaitersAndLeavesOtherNames() {
+        try (var sim = new CoordinationSimulation(1)) {
+            SimulatedClient client = sim.client();
+            Coordination coordination = client.coordination();
+            Inspector inspector = coordination.inspector();
+            client.call(
+                    () -> {
+                        for (String name : List.of("a", "job/1", "job/2", "job/3", "z")) {
+                            coordination.countDownLatch(name).trySetCount(8);
+                        }
+                        DistributedCountDownLatch latch = coordination.countDownLatch("job/3");
+                        CompletableFuture<Void> opened = latch.awaitAsync();
+                        assertThat(latch.delete()).isTrue();
+                        client.join(opened);
+                        assertThat(latch.delete()).isFalse();
+
+                        assertThat(client.join(inspector.latches("job/", "job/1", 9)).items())
+                                .containsExactly(new LatchInfo("job/2", 8));
+                        assertThat(client.join(inspector.deleteLatches("job/", "", 9)).items())
+                                .hasSize(2);
+                        assertThat(client.join(inspector.latches("", "", 9)).items())
+                                .containsExactly(new LatchInfo("a", 8), new LatchInfo("z", 8));
                         return true;
                     });
         }

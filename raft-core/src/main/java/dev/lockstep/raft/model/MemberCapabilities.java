@@ -23,8 +23,11 @@ public record MemberCapabilities(
      */
     public static final int EXTENDED_COORDINATION = 2;
 
+    /** The level that adds the deletion of latches to coordination groups. */
+    public static final int LATCH_DELETION = 3;
+
     /** The level of this version. It rises with each log entry that older versions cannot apply. */
-    public static final int CURRENT_LEVEL = EXTENDED_COORDINATION;
+    public static final int CURRENT_LEVEL = LATCH_DELETION;
 
     /** Describes members whose known budgets are equal. */
     public MemberCapabilities(int featureLevel, long memoryBytes) {

@@ -6,7 +6,9 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.Strictness;
+import dev.lockstep.raft.admin.api.AtomicLongPageRequest;
 import dev.lockstep.raft.admin.api.BackupRequest;
+import dev.lockstep.raft.admin.api.DeleteRequest;
 import dev.lockstep.raft.admin.api.Diagnosis;
 import dev.lockstep.raft.admin.api.KeyPageRequest;
 import dev.lockstep.raft.admin.api.KeyRequest;
@@ -66,6 +68,7 @@ public final class AdminApi implements AutoCloseable {
                     "/v1/coordination",
                     "/v1/locks",
                     "/v1/leases",
+                    "/v1/latches",
                     "/v1/maps");
 
     /** The paths that {@link #post} serves. */
@@ -80,6 +83,9 @@ public final class AdminApi implements AutoCloseable {
                     OptionsRequest.PATH,
                     "/v1/backup",
                     "/v1/leases/revoke",
+                    "/v1/latches/delete",
+                    "/v1/atomic-longs/list",
+                    "/v1/atomic-longs/delete",
                     "/v1/map/get",
                     "/v1/map/list",
                     "/v1/map/watch");
@@ -160,6 +166,7 @@ public final class AdminApi implements AutoCloseable {
                                                 host.resources()));
                         case "/v1/locks" -> coordination.locks(query);
                         case "/v1/leases" -> coordination.leases(query);
+                        case "/v1/latches" -> coordination.latches(query);
                         case "/v1/maps" -> coordination.maps(query);
                         default -> throw new IllegalArgumentException("not a GET route: " + path);
                     };
@@ -185,6 +192,14 @@ public final class AdminApi implements AutoCloseable {
                             case "/v1/balance" -> moveLeaders(json, host::balanceLeaders);
                             case "/v1/leases/revoke" ->
                                     coordination.revoke(parse(json, RevokeRequest.class));
+                            case "/v1/latches/delete" ->
+                                    coordination.deleteLatches(parse(json, DeleteRequest.class));
+                            case "/v1/atomic-longs/list" ->
+                                    coordination.atomicLongs(
+                                            parse(json, AtomicLongPageRequest.class));
+                            case "/v1/atomic-longs/delete" ->
+                                    coordination.deleteAtomicLongs(
+                                            parse(json, DeleteRequest.class));
                             case "/v1/map/get" -> coordination.key(parse(json, KeyRequest.class));
                             case "/v1/map/list" ->
                                     coordination.keys(parse(json, KeyPageRequest.class));

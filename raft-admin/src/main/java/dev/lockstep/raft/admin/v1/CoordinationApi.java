@@ -1,6 +1,8 @@
 package dev.lockstep.raft.admin.v1;
 
+import dev.lockstep.raft.admin.api.AtomicLongPageRequest;
 import dev.lockstep.raft.admin.api.CoordinationGroups;
+import dev.lockstep.raft.admin.api.DeleteRequest;
 import dev.lockstep.raft.admin.api.KeyPageRequest;
 import dev.lockstep.raft.admin.api.KeyRequest;
 import dev.lockstep.raft.admin.api.RevokeRequest;
@@ -60,6 +62,22 @@ final class CoordinationApi implements AutoCloseable {
 
     CompletableFuture<?> maps(Function<String, @Nullable String> query) {
         return inspect(query.apply("group")).thenCompose(group -> group.maps(query));
+    }
+
+    CompletableFuture<?> latches(Function<String, @Nullable String> query) {
+        return inspect(query.apply("group")).thenCompose(group -> group.latches(query));
+    }
+
+    CompletableFuture<?> atomicLongs(AtomicLongPageRequest request) {
+        return inspect(request.group()).thenCompose(group -> group.atomicLongs(request));
+    }
+
+    CompletableFuture<?> deleteLatches(DeleteRequest request) {
+        return inspect(request.group()).thenCompose(group -> group.deleteLatches(request));
+    }
+
+    CompletableFuture<?> deleteAtomicLongs(DeleteRequest request) {
+        return inspect(request.group()).thenCompose(group -> group.deleteAtomicLongs(request));
     }
 
     CompletableFuture<?> revoke(RevokeRequest request) {

@@ -1,30 +1,47 @@
 package dev.lockstep.raft.admin.v1;
 
+import dev.lockstep.raft.admin.api.AtomicLongPage;
+import dev.lockstep.raft.admin.api.AtomicLongPageRequest;
+import dev.lockstep.raft.admin.api.DeleteRequest;
+import dev.lockstep.raft.admin.api.DeleteResult;
+import dev.lockstep.raft.admin.api.LatchPage;
 import dev.lockstep.raft.admin.api.LeasePage;
 import dev.lockstep.raft.admin.api.LockPage;
 import dev.lockstep.raft.admin.api.MapPage;
 import dev.lockstep.raft.admin.api.RevokeRequest;
 import dev.lockstep.raft.admin.api.RevokeResult;
 import dev.lockstep.raft.coordination.Inspector;
+import dev.lockstep.raft.coordination.inspect.AtomicLongInfo;
+import dev.lockstep.raft.coordination.inspect.LatchInfo;
 import dev.lockstep.raft.coordination.inspect.LeaseInfo;
 import dev.lockstep.raft.coordination.inspect.LockInfo;
 import dev.lockstep.raft.coordination.inspect.LockKind;
+import dev.lockstep.raft.coordination.inspect.MapInfo;
+import dev.lockstep.raft.coordination.inspect.Page;
 import dev.lockstep.raft.coordination.inspect.Participant;
 import dev.lockstep.raft.node.RaftGroup;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Serves one request about the locks, leases or map names of a coordination group. */
+/**
+ * Serves one request about the locks, leases, latches, atomic longs or map names of a coordination
+ * group.
+ */
 final class GroupInspection {
     /** Shorter than the timeouts of the command line and the dashboard, so they show the cause. */
     private static final int READ_SECONDS = 5;
+
+    /** Bounds the commands that one request has in flight. */
+    private static final int DELETIONS_PER_REQUEST = 500;
 
     private final String group;
     private final Inspector inspector;
@@ -127,13 +144,89 @@ final class GroupInspection {
                                     page.items().stream()
                                             .map(map -> new MapPage.Summary(map.name(), map.keys()))
                                             .toList();
-                            return new MapPage(
-                                    group,
-                                    maps,
-                                    page.more()
-                                            ? Parameters.cursor(maps.get(maps.size() - 1).name())
-                                            : null);
+                            return new MapPage(group, maps, next(page, MapInfo::name));
                         });
+    }
+
+    CompletableFuture<LatchPage> latches(Function<String, @Nullable String> query) {
+        String prefix = Objects.requireNonNullElse(query.apply("prefix"), "");
+        String after = Parameters.position(query.apply("after"));
+        return read(() -> inspector.latches(prefix, after, Parameters.limit(query.apply("limit"))))
+                .thenApply(
+                        page ->
+                                new LatchPage(
+                                        group,
+                                        page.items().stream()
+                                                .map(
+                                                        each ->
+                                                                new LatchPage.Latch(
+                                                                        each.name(), each.count()))
+                                                .toList(),
+                                        next(page, LatchInfo::name)));
+    }
+
+    CompletableFuture<AtomicLongPage> atomicLongs(AtomicLongPageRequest request) {
+        String prefix = Objects.requireNonNullElse(request.prefix(), "");
+        String after = Parameters.position(request.after());
+        return read(() -> inspector.atomicLongs(prefix, after, Parameters.limit(request.limit())))
+                .thenApply(
+                        page ->
+                                new AtomicLongPage(
+                                        group,
+                                        page.items().stream()
+                                                .map(
+                                                        each ->
+                                                                new AtomicLongPage.Entry(
+                                                                        each.name(),
+                                                                        Long.toString(
+                                                                                each.value())))
+                                                .toList(),
+                                        next(page, AtomicLongInfo::name)));
+    }
+
+    CompletableFuture<DeleteResult> deleteLatches(DeleteRequest request) {
+        return delete(
+                request,
+                inspector::deleteLatch,
+                (prefix, after) -> inspector.deleteLatches(prefix, after, DELETIONS_PER_REQUEST),
+                LatchInfo::name);
+    }
+
+    CompletableFuture<DeleteResult> deleteAtomicLongs(DeleteRequest request) {
+        return delete(
+                request,
+                inspector::deleteAtomicLong,
+                (prefix, after) ->
+                        inspector.deleteAtomicLongs(prefix, after, DELETIONS_PER_REQUEST),
+                AtomicLongInfo::name);
+    }
+
+    private <T> CompletableFuture<DeleteResult> delete(
+            DeleteRequest request,
+            Function<String, CompletableFuture<Boolean>> one,
+            BiFunction<String, String, CompletableFuture<Page<T>>> many,
+            Function<T, String> nameOf) {
+        String name = request.name();
+        String prefix = request.prefix();
+        if (name != null && prefix == null) {
+            return ApiException.validated(() -> one.apply(name))
+                    .thenApplyAsync(
+                            existed -> new DeleteResult(group, existed ? 1 : 0, null), executor);
+        }
+        if (name != null || prefix == null) {
+            throw ApiException.badRequest("give either a name or a prefix");
+        }
+        String after = Parameters.position(request.after());
+        return ApiException.validated(() -> many.apply(prefix, after))
+                .thenApplyAsync(
+                        page -> new DeleteResult(group, page.items().size(), next(page, nameOf)),
+                        executor);
+    }
+
+    private static <T> @Nullable String next(Page<T> page, Function<T, String> nameOf) {
+        return page.more()
+                ? Parameters.cursor(nameOf.apply(page.items().get(page.items().size() - 1)))
+                : null;
     }
 
     /** Reads the lease first, so that the audit log shows whose it was. */

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * The state machine of a coordination group. It routes requests to its structures and issues
  * tokens.
  */
-public final class CoordinationMachine implements PublishingStateMachine, KeepAliveMachine, SharedQuotaMachine {
+public final class CoordinationMachine
+        implements PublishingStateMachine, KeepAliveMachine, SharedQuotaMachine {
     private static final int SNAPSHOT_VERSION = 1;
 
     /** Adds the quota. Used only while there is one, because older versions reject it. */
@@ -55,10 +56,13 @@ public final class CoordinationMachine implements PublishingStateMachine, KeepAl
         structures.put(Wire.PERMITS, permits);
         maps = new MapTable(permits, accounts);
         structures.put(MapFormat.ID, maps);
-        structures.put(CounterTable.ID, new CounterTable(accounts));
+        CounterTable counters = new CounterTable(accounts);
+        structures.put(CounterTable.ID, counters);
         structures.put(BucketTable.ID, buckets);
-        structures.put(LatchTable.ID, new LatchTable(accounts));
-        structures.put(InspectionFormat.ID, new Inspection(leases, permits, maps));
+        LatchTable latches = new LatchTable(accounts);
+        structures.put(LatchTable.ID, latches);
+        structures.put(
+                InspectionFormat.ID, new Inspection(leases, permits, maps, counters, latches));
         LeaseOwners owners = new LeaseOwners(in -> structure(in).decode(in), permits);
         structures.put(LeaseOwners.ID, owners);
         permits.onSizeChange(owners::charge);
@@ -123,7 +127,8 @@ public final class CoordinationMachine implements PublishingStateMachine, KeepAl
             case MapFormat.ID -> operation == MapFormat.EXPIRE;
             case InspectionFormat.ID -> true;
             case BucketTable.ID -> operation == BucketFormat.CANCEL;
-            case LatchTable.ID -> operation == LatchTable.COUNT_DOWN;
+            case LatchTable.ID ->
+                    operation == LatchTable.COUNT_DOWN || operation == LatchTable.DELETE;
             default -> command.byteAt(0) == Quota.ID;
         };
     }
@@ -142,8 +147,10 @@ public final class CoordinationMachine implements PublishingStateMachine, KeepAl
     @Override
     public Payload apply(Command command, EventSink events) {
         Structure.Operation operation = decode(command.payload());
-        if (operation.featureLevel() > features.appliedLevel()) {
-            features.setAppliedLevel(operation.featureLevel());
+        // Higher levels leave nothing in a snapshot, so a member may be rolled back after them.
+        int level = Math.min(operation.featureLevel(), MemberCapabilities.EXTENDED_COORDINATION);
+        if (level > features.appliedLevel()) {
+            features.setAppliedLevel(level);
         }
         accounts.recountNew();
         buckets.evictFull(command.timestampMillis());

@@ -24,11 +24,20 @@ final class Inspection implements Structure {
     private final LeaseTable leases;
     private final PermitTable permits;
     private final MapTable maps;
+    private final CounterTable counters;
+    private final LatchTable latches;
 
-    Inspection(LeaseTable leases, PermitTable permits, MapTable maps) {
+    Inspection(
+            LeaseTable leases,
+            PermitTable permits,
+            MapTable maps,
+            CounterTable counters,
+            LatchTable latches) {
         this.leases = leases;
         this.permits = permits;
         this.maps = maps;
+        this.counters = counters;
+        this.latches = latches;
     }
 
     @Override
@@ -59,6 +68,16 @@ final class Inspection implements Structure {
                             maps.sizesAfter(in.readUTF()).iterator(),
                             readLimit(in),
                             InspectionFormat::writeMap);
+            case InspectionFormat.LATCHES ->
+                    InspectionFormat.page(
+                            latches.list(in.readUTF(), in.readUTF()).iterator(),
+                            readLimit(in),
+                            InspectionFormat::writeLatch);
+            case InspectionFormat.ATOMIC_LONGS ->
+                    InspectionFormat.page(
+                            counters.list(in.readUTF(), in.readUTF()).iterator(),
+                            readLimit(in),
+                            InspectionFormat::writeAtomicLong);
             default -> throw new IllegalArgumentException("unknown inspection query " + operation);
         };
     }

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.coordination.state;
 
+import dev.lockstep.raft.coordination.inspect.AtomicLongInfo;
+import dev.lockstep.raft.coordination.inspect.LatchInfo;
 import dev.lockstep.raft.coordination.inspect.LeaseInfo;
 import dev.lockstep.raft.coordination.inspect.LockInfo;
 import dev.lockstep.raft.coordination.inspect.LockKind;
@@ -27,6 +29,8 @@ public final class InspectionFormat {
     static final int LEASE = 4;
     static final int MAPS = 5;
     static final int REVOKE = 6;
+    static final int LATCHES = 7;
+    static final int ATOMIC_LONGS = 8;
 
     static final int MAX_LIMIT = 1000;
     private static final int PAGE_BYTES = 256 * 1024;
@@ -65,6 +69,14 @@ public final class InspectionFormat {
         return listing(MAPS, checkCursor(after), limit);
     }
 
+    public static Payload latches(String prefix, String after, int limit) {
+        return listing(LATCHES, prefix, after, limit);
+    }
+
+    public static Payload atomicLongs(String prefix, String after, int limit) {
+        return listing(ATOMIC_LONGS, prefix, after, limit);
+    }
+
     /** Encodes a command that responds with 1 if the lease exists, and otherwise with 0. */
     public static Payload revoke(long id) {
         return Wire.request(ID, REVOKE, out -> out.writeLong(id));
@@ -76,6 +88,18 @@ public final class InspectionFormat {
                 operation,
                 out -> {
                     out.writeUTF(after);
+                    out.writeInt(checkLimit(limit));
+                });
+    }
+
+    private static Payload listing(int operation, String prefix, String after, int limit) {
+        Objects.requireNonNull(prefix, "prefix is null; pass an empty string for all names");
+        return Wire.request(
+                ID,
+                operation,
+                out -> {
+                    out.writeUTF(checkCursor(prefix));
+                    out.writeUTF(checkCursor(after));
                     out.writeInt(checkLimit(limit));
                 });
     }
@@ -220,6 +244,26 @@ public final class InspectionFormat {
     static void writeMap(DataOutputStream out, Map.Entry<String, Integer> size) throws IOException {
         out.writeUTF(size.getKey());
         out.writeInt(size.getValue());
+    }
+
+    static void writeLatch(DataOutputStream out, Map.Entry<String, LatchTable.State> latch)
+            throws IOException {
+        out.writeUTF(latch.getKey());
+        out.writeInt(latch.getValue().count());
+    }
+
+    public static Page<LatchInfo> latchPage(Payload response) {
+        return readPage(response, in -> new LatchInfo(in.readUTF(), in.readInt()));
+    }
+
+    static void writeAtomicLong(DataOutputStream out, Map.Entry<String, Long> entry)
+            throws IOException {
+        out.writeUTF(entry.getKey());
+        out.writeLong(entry.getValue());
+    }
+
+    public static Page<AtomicLongInfo> atomicLongPage(Payload response) {
+        return readPage(response, in -> new AtomicLongInfo(in.readUTF(), in.readLong()));
     }
 
     public static Page<MapInfo> mapPage(Payload response) {

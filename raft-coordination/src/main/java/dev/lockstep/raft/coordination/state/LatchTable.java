@@ -22,6 +22,7 @@ public final class LatchTable implements Structure {
     static final int COUNT_DOWN = 2;
     static final int OBSERVE = 3;
     static final int GET = 4;
+    static final int DELETE = 5;
 
     /** A map entry and a state. */
     private static final int LATCH_BYTES = 72;
@@ -67,6 +68,11 @@ public final class LatchTable implements Structure {
 
     public static Payload countDown(String name) {
         return Wire.request(ID, COUNT_DOWN, out -> out.writeUTF(name));
+    }
+
+    /** Encodes a command that takes a latch to zero at once. */
+    public static Payload delete(String name) {
+        return Wire.request(ID, DELETE, out -> out.writeUTF(name));
     }
 
     /** Encodes a command that changes nothing. Unlike a query, it keeps its place among writes. */
@@ -125,6 +131,10 @@ public final class LatchTable implements Structure {
                                 context -> applyTrySet(name, count, context));
                     }
                     case COUNT_DOWN -> context -> applyCountDown(name, context);
+                    case DELETE ->
+                            Operation.requiring(
+                                    MemberCapabilities.LATCH_DELETION,
+                                    context -> applyDelete(name, context));
                     case OBSERVE -> context -> state(name).encode();
                     default -> throw new IllegalArgumentException("unknown latch command");
                 };
@@ -144,6 +154,14 @@ public final class LatchTable implements Structure {
         if (before.count() > 1) {
             latches.put(name, new State(before.count() - 1, before.round()));
         } else if (before.count() == 1) {
+            open(name, context);
+        }
+        return before.encode();
+    }
+
+    private Payload applyDelete(String name, Context context) {
+        State before = state(name);
+        if (before.count() > 0) {
             open(name, context);
         }
         return before.encode();

@@ -111,7 +111,8 @@ public final class LeaseOwners implements Structure {
     void charge(long lease, long deltaBytes) {
         Long owner = owners.get(lease);
         if (owner != null && deltaBytes != 0) {
-            heldBytes.merge(owner, deltaBytes, (held, more) -> held + more == 0 ? null : held + more);
+            heldBytes.merge(
+                    owner, deltaBytes, (held, more) -> held + more == 0 ? null : held + more);
         }
     }
 

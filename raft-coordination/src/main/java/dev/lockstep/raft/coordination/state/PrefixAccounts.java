@@ -33,7 +33,9 @@ final class PrefixAccounts {
         final Right right;
         final Set<String> clients = new ConcurrentSkipListSet<>();
 
-        /** Includes the accounts of longer prefixes. Once published, only the apply thread writes. */
+        /**
+         * Includes the accounts of longer prefixes. Once published, only the apply thread writes.
+         */
         volatile long bytes;
 
         Account(QuotaPool pool, Right right) {
@@ -163,7 +165,8 @@ final class PrefixAccounts {
     void closeSmall(int maxAccounts, long quotaBytes) {
         if (accounts.size() > maxAccounts) {
             accounts.values().removeIf(a -> a.bytes <= a.pool.limitBytes(quotaBytes) / maxAccounts);
-            estimated.removeIf(a -> !accounts.containsKey(keyOf(a.pool, a.right.map(), a.right.prefix())));
+            estimated.removeIf(
+                    a -> !accounts.containsKey(keyOf(a.pool, a.right.map(), a.right.prefix())));
         }
     }
 }

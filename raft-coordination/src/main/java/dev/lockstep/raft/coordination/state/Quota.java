@@ -141,7 +141,7 @@ public final class Quota {
     }
 
     /** Returns a sentence that names what fills the pool for data, largest first. */
-    String describeData() {
+    private String describeData() {
         return structures.stream()
                 .filter(each -> each.pool() == QuotaPool.DATA)
                 .map(each -> Map.entry(kindOf(each), each.heapBytes()))

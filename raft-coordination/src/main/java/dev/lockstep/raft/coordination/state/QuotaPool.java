@@ -6,10 +6,21 @@ package dev.lockstep.raft.coordination.state;
  * new feature level.
  */
 public enum QuotaPool {
-    DATA(1, "maps and atomic longs", "Delete or shrink keys",
- "'lockstep map list', 'lockstep atomic-longs list' and 'lockstep latches list' list what fills it"),
-    LEASES(2, "leases, holders and waiters", "Release some", "'lockstep leases list' and 'lockstep locks list' list what fills it"),
-    RATE_LIMITERS(4, "rate limiters", "Wait until some have refilled", "Only rate limiters that are not full take space");
+    DATA(
+            1,
+            "maps and atomic longs",
+            "Delete or shrink keys",
+            "'lockstep map list', 'lockstep atomic-longs list' and 'lockstep latches list' list what fills it"),
+    LEASES(
+            2,
+            "leases, holders and waiters",
+            "Release some",
+            "'lockstep leases list' and 'lockstep locks list' list what fills it"),
+    RATE_LIMITERS(
+            4,
+            "rate limiters",
+            "Wait until some have refilled",
+            "Only rate limiters that are not full take space");
 
     private final int divisor;
     private final String contents;
@@ -41,15 +52,13 @@ public enum QuotaPool {
     static String withListing(String refusal) {
         for (QuotaPool pool : values()) {
             if (refusal.startsWith(pool.subject())) {
-                return refusal + ". " + pool.listing + ", and 'lockstep resources' shows who holds it";
+                return refusal
+                        + ". "
+                        + pool.listing
+                        + ", and 'lockstep resources' shows who holds it";
             }
         }
         return refusal;
-    }
-
-    /** Returns whether a message refuses a committed command that would have grown this pool. */
-    public boolean isRefusalOfCommitted(String message) {
-        return message.startsWith(subject()) && message.endsWith(" holds it");
     }
 
     /** The text is a command's response, which replicas of all versions must compute alike. */

@@ -147,7 +147,8 @@ public final class QuotaShares {
                         + held
                         + " bytes and has no share left, because a part of the free space is kept for"
                         + " clients that hold less: "
-                        + quota.explain(pool, quota.usedBytes(pool), growth, quota.effectiveBytes()));
+                        + quota.explain(
+                                pool, quota.usedBytes(pool), growth, quota.effectiveBytes()));
     }
 
     /** Forgets clients that hold little, if there are many. Called periodically. */

@@ -57,7 +57,8 @@ public final class RequiredRights {
                                         operation,
                                         LatchTable.TRY_SET,
                                         LatchTable.COUNT_DOWN,
-                                        LatchTable.OBSERVE)
+                                        LatchTable.OBSERVE,
+                                        LatchTable.DELETE)
                                 ? named(true, in)
                                 : null;
                 case InspectionFormat.ID ->
@@ -163,15 +164,29 @@ public final class RequiredRights {
                                 : null;
                 case CounterTable.ID -> operation == CounterTable.GET ? named(false, in) : null;
                 case LatchTable.ID -> operation == LatchTable.GET ? named(false, in) : null;
-                case InspectionFormat.ID ->
-                        operation >= InspectionFormat.LOCKS && operation <= InspectionFormat.MAPS
-                                ? List.of(Right.INSPECTION)
-                                : null;
+                case InspectionFormat.ID -> ofInspection(operation, in);
                 default -> null;
             };
         } catch (IOException malformed) {
             return null;
         }
+    }
+
+    private static @Nullable List<Right> ofInspection(int operation, DataInputStream in)
+            throws IOException {
+        if (isOneOf(operation, InspectionFormat.LATCHES, InspectionFormat.ATOMIC_LONGS)) {
+            return named(false, in);
+        }
+        return operation >= InspectionFormat.LOCKS && operation <= InspectionFormat.MAPS
+                ? List.of(Right.INSPECTION)
+                : null;
+    }
+
+    /** Returns whether a query lists latches, which {@link Right#INSPECTION} allows too. */
+    public static boolean listsLatches(Payload query) {
+        return query.size() >= 2
+                && query.byteAt(0) == InspectionFormat.ID
+                && query.byteAt(1) == InspectionFormat.LATCHES;
     }
 
     private static @Nullable List<Right> ofPermitQuery(int operation, DataInputStream in)

@@ -23,8 +23,8 @@ public interface Structure {
     long heapBytes();
 
     /**
-     * Returns the part of {@link #heapBytes} that lies under a right's prefix. It visits all of that
-     * part. Other threads may call it while commands are applied, and then get an estimate.
+     * Returns the part of {@link #heapBytes} that lies under a right's prefix. It visits all of
+     * that part. Other threads may call it while commands are applied, and then get an estimate.
      */
     default long heapBytesUnder(Right right) {
         return 0;

@@ -14,7 +14,10 @@ public record Tenant(long id, String name, List<Right> writable) {
         List<Right> all =
                 rights.stream()
                         .filter(Right::writes)
-                        .filter(r -> r.scope() == Right.Scope.KEYS || r.scope() == Right.Scope.NAMES)
+                        .filter(
+                                r ->
+                                        r.scope() == Right.Scope.KEYS
+                                                || r.scope() == Right.Scope.NAMES)
                         .distinct()
                         .toList();
         List<Right> outermost =

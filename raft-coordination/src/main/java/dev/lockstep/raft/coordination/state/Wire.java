@@ -98,7 +98,9 @@ public final class Wire {
                         : byName.tailMap(after, false);
         // The size of a concurrent view takes a scan, which its own stream would ask for.
         return StreamSupport.stream(
-                        Spliterators.spliteratorUnknownSize(tail.entrySet().iterator(), Spliterator.ORDERED), false)
+                        Spliterators.spliteratorUnknownSize(
+                                tail.entrySet().iterator(), Spliterator.ORDERED),
+                        false)
                 .takeWhile(entry -> entry.getKey().startsWith(prefix));
     }
 
@@ -139,7 +141,8 @@ public final class Wire {
                 && response.byteAt(0) == OVER_QUOTA
                 && ((response.byteAt(1) & 0xff) << 8 | (response.byteAt(2) & 0xff))
                         == response.size() - 3) {
-            throw new NotDone(NotDone.Reason.REFUSED, QuotaPool.withListing(response.from(3).asString()));
+            throw new NotDone(
+                    NotDone.Reason.REFUSED, QuotaPool.withListing(response.from(3).asString()));
         }
         if (response.size() == 0 || response.byteAt(0) != 0) {
             throw new NotDone(

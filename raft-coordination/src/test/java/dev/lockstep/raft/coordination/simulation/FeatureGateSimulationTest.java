@@ -3,6 +3,7 @@ package dev.lockstep.raft.coordination.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.coordination.state.CounterTable;
+import dev.lockstep.raft.coordination.state.LatchTable;
 import dev.lockstep.raft.coordination.state.PermitTable;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
@@ -63,6 +64,16 @@ class FeatureGateSimulationTest {
         third.startIfDown();
         simulation.pass(Duration.ofSeconds(10));
         assertThat(failureOf(session.propose(NEW_COMMAND))).isNull();
+    }
+
+    @Test
+    void latchDeletionDoesNotKeepItsLevelAvailable() {
+        simulation.pass(Duration.ofSeconds(2));
+        assertThat(failureOf(first.group.propose(LatchTable.delete("a")))).isNull();
+        restartWithoutThird();
+        simulation.pass(Duration.ofSeconds(10));
+        assertRefused(first.group.propose(LatchTable.delete("a")));
+        assertThat(failureOf(first.group.propose(LatchTable.trySet("a", 1)))).isNull();
     }
 
     @Test

@@ -144,6 +144,7 @@ class PolicyMatrixTest {
                             BucketFormat.cancel(limit, 1),
                             LatchTable.trySet(name, 1),
                             LatchTable.countDown(name),
+                            LatchTable.delete(name),
                             LatchTable.observe(name))
                     .forEach(command -> plain(command, client -> client.uses(target)));
             Stream.of(Write.put(name, VALUE), Write.deletePrefix(name))
@@ -229,6 +230,7 @@ class PolicyMatrixTest {
     @Test
     void queriesNeedTheirRights() {
         query(PermitTable.grants(0), client -> true);
+        query(InspectionFormat.atomicLongs("", "p/", 1), client -> client.has("readAll"));
         query(PermitTable.grants(7), Client::leases);
         query(PermitTable.status(LeaseNames.QUEUE + 7), client -> false);
         query(MapFormat.pageQuery("m", "", "p/", 1), client -> client.has("readAll"));
@@ -244,6 +246,10 @@ class PolicyMatrixTest {
             query(MapFormat.get(target.map, name), client -> client.reads(target));
             query(MapFormat.pageQuery(target.map, name, "a", 1), client -> client.reads(target));
             query(CounterTable.get(name), client -> client.observes(target));
+            query(InspectionFormat.atomicLongs(name, "", 1), client -> client.observes(target));
+            query(
+                    InspectionFormat.latches(name, "", 1),
+                    client -> client.observes(target) || client.has("inspect"));
             query(LatchTable.get(name), client -> client.observes(target));
             for (String kind : PermitRequest.KINDS) {
                 query(PermitTable.status(kind + name), client -> client.observes(target));

@@ -1,0 +1,17 @@
+package dev.lockstep.raft.admin.api;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request to delete latches or atomic longs. It has either a name or a prefix.
+ *
+ * @param group the group's name; by default, the node's coordination group
+ * @param name the name of the one to delete
+ * @param prefix the start of the names to delete, of which one request deletes up to 500
+ * @param after the {@code next} of the previous result for this prefix
+ */
+public record DeleteRequest(
+        @Nullable String group,
+        @Nullable String name,
+        @Nullable String prefix,
+        @Nullable String after) {}

@@ -1,0 +1,74 @@
+package dev.lockstep.raft.cli;
+
+import dev.lockstep.raft.admin.api.DeleteRequest;
+import dev.lockstep.raft.admin.api.DeleteResult;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The arguments that select latches or atomic longs, which are deleted page by page. */
+final class Deletion {
+    @Parameters(paramLabel = "NAME", arity = "0..1", description = "The name of the one to delete.")
+    @Nullable String name;
+
+    @Option(
+            names = "--prefix",
+            paramLabel = "PREFIX",
+            description = "Delete all whose names start with this.")
+    @Nullable String prefix;
+
+    @Option(names = "--yes", description = "Do not ask for confirmation.")
+    boolean yes;
+
+    /** The route that deletes one kind of structure, and the words for it. */
+    record Kind(String path, String singular, String plural, String consequence) {}
+
+    void run(Kind kind, Connection connection, CoordinationGroup.Selection selection, Output output)
+            throws IOException {
+        if ((name == null) == (prefix == null)) {
+            throw new CommandException(Exit.USAGE, "give either a NAME or --prefix");
+        }
+        CoordinationGroup group = selection.open(connection);
+        if (!yes) {
+            output.confirm(
+                    "This deletes "
+                            + (name != null
+                                    ? "the " + kind.singular() + " '" + name
+                                    : "every "
+                                            + kind.singular()
+                                            + " whose name starts with '"
+                                            + prefix)
+                            + "' in group "
+                            + group.name
+                            + ". "
+                            + kind.consequence());
+        }
+        long deleted = 0;
+        String next = null;
+        do {
+            DeleteResult page;
+            try {
+                page =
+                        group.change(
+                                kind.path(),
+                                new DeleteRequest(group.name, name, prefix, next),
+                                DeleteResult.class);
+            } catch (CommandException e) {
+                if (deleted > 0) {
+                    output.warn(
+                            summary(kind, deleted) + " before the failure; run the command again");
+                }
+                throw e;
+            }
+            deleted += page.deleted();
+            next = page.next();
+        } while (next != null);
+        output.text(summary(kind, deleted));
+        output.json(new DeleteResult(group.name, deleted, null));
+    }
+
+    private static String summary(Kind kind, long deleted) {
+        return "deleted " + deleted + " " + (deleted == 1 ? kind.singular() : kind.plural());
+    }
+}
