@@ -24,6 +24,7 @@ final class RequestAuthorizer {
     private final List<Authorizer> authorizers;
     private final ClientIdentity client;
     private final BiConsumer<String, @Nullable Throwable> warnings;
+    private final List<AccessPolicy> policies = new ArrayList<>();
 
     RequestAuthorizer(
             List<Authorizer> authorizers,
@@ -36,6 +37,7 @@ final class RequestAuthorizer {
 
     /** Returns the request to run, whose command a policy may have changed, or throws NotDone. */
     Request.ToGroup authorize(Request.ToGroup request) {
+        policies.clear();
         Request.ToGroup admitted = request;
         List<String> auditTexts = new ArrayList<>();
         for (Authorizer authorizer : authorizers) {
@@ -59,6 +61,11 @@ final class RequestAuthorizer {
                     request.group());
         }
         return admitted;
+    }
+
+    /** Returns the policies that admitted the latest request. The next request changes the list. */
+    List<AccessPolicy> policies() {
+        return policies;
     }
 
     /**
@@ -101,6 +108,7 @@ final class RequestAuthorizer {
                     missing = missing(policy, request);
                 } else if (auditTexts != null) {
                     addAuditText(policy, request, auditTexts);
+                    policies.add(policy);
                 }
                 admitted = checked;
             } else if (allows(authorizer, request)) {

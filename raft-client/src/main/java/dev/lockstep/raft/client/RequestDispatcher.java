@@ -159,7 +159,13 @@ final class RequestDispatcher {
         running++;
         runningUrgent += request.isUrgent() ? 1 : 0;
         try {
-            start(id, request, sent, served);
+            Request.ToGroup admitted = request;
+            ServedGroup.start(
+                    served.group(),
+                    () -> {
+                        start(id, admitted, sent, served);
+                        return admitted;
+                    });
         } catch (IllegalArgumentException e) {
             finish(
                     id,
@@ -222,12 +228,15 @@ final class RequestDispatcher {
                     id,
                     request,
                     sent,
-                    served.sessions()
-                            .propose(
-                                    proposal.command(),
-                                    proposal.stream(),
-                                    proposal.position(),
-                                    proposal.after()),
+                    served.propose(
+                            authorizer.policies(),
+                            () ->
+                                    served.sessions()
+                                            .propose(
+                                                    proposal.command(),
+                                                    proposal.stream(),
+                                                    proposal.position(),
+                                                    proposal.after())),
                     Response.Result::new);
         } else if (request instanceof Request.Read read) {
             relay(
@@ -259,8 +268,14 @@ final class RequestDispatcher {
                     id,
                     request,
                     sent,
-                    sessions.proposeOnce(
-                            once.command(), once.stream(), once.position(), once.after()),
+                    served.propose(
+                            authorizer.policies(),
+                            () ->
+                                    sessions.proposeOnce(
+                                            once.command(),
+                                            once.stream(),
+                                            once.position(),
+                                            once.after())),
                     answer -> new Response.Result(new Stamped(0, answer)));
         } else if (request instanceof Request.KeepAlive alive) {
             quota.renewSession(group, alive.session(), timeout);

@@ -6,13 +6,20 @@ import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.node.SessionRelay;
+import dev.lockstep.raft.runtime.request.DirectCalls;
+import dev.lockstep.raft.runtime.request.KeepAliveMachine;
+import dev.lockstep.raft.runtime.request.RestrictedCall;
+import dev.lockstep.raft.spi.AccessPolicy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +40,35 @@ record ServedGroup(
                     "group " + name + " is not open on " + host.identity().node());
         }
         return new ServedGroup(group, sessions, group.status(), group.history().orElse(null));
+    }
+
+    /**
+     * Starts calls for a remote client. In a coordination group they bypass the host's callback
+     * executor, whose tasks may be waiting for a lock that this client holds.
+     */
+    static <T> T start(RaftGroup group, Supplier<T> calls) {
+        return KeepAliveMachine.class.isAssignableFrom(group.stateMachineType())
+                ? DirectCalls.start(calls)
+                : calls.get();
+    }
+
+    /** Starts a proposal within the share of the group's quotas that a client's policies have. */
+    <T> CompletableFuture<T> propose(
+            List<AccessPolicy> policies, Supplier<CompletableFuture<T>> proposal) {
+        return policies.isEmpty()
+                ? proposal.get()
+                : RestrictedCall.propose(policies, proposal, this::ended);
+    }
+
+    /** Only a leader has applied a command by the time that it responds. */
+    private void ended(Runnable release, @Nullable Throwable failure) {
+        if (failure instanceof NotDone
+                || (failure == null && group.status().role() == Role.LEADER)) {
+            release.run();
+        } else {
+            var unused =
+                    DirectCalls.start(group::awaitReady).whenComplete((index, e) -> release.run());
+        }
     }
 
     /** Throws if no leader is known. A request that waited here could not move to another host. */

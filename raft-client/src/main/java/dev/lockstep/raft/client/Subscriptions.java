@@ -120,7 +120,9 @@ final class Subscriptions {
     private void read(Poll poll, long afterIndex, boolean hasTurn) {
         CompletableFuture<EventPage> page;
         try {
-            page = poll.group.nextEvents(poll.prefix, afterIndex);
+            page =
+                    ServedGroup.start(
+                            poll.group, () -> poll.group.nextEvents(poll.prefix, afterIndex));
         } catch (RuntimeException e) {
             page = CompletableFuture.failedFuture(e);
         }

@@ -178,7 +178,7 @@ class CallbackExecutorTest {
                         .peers("n1=h:1")
                         .storage(FileStorage.in(directory).withSegmentBytes(1 << 20))
                         .transport(new RestoredGroupTest.NoNetwork());
-        host = keep((kind.equals("remote") ? builder : builder.callbacks(executor)).start());
+        host = keep(builder.callbacks(executor).start());
         Coordination member = keep(Coordination.open(host));
         if (!kind.equals("remote")) {
             return kind.equals("member") ? member : keep(Coordination.connect(member.group()));

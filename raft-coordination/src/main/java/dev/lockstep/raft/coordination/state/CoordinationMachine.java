@@ -4,7 +4,7 @@ import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.runtime.request.KeepAliveMachine;
-import dev.lockstep.raft.runtime.request.SharedQuotaMachine;
+import dev.lockstep.raft.runtime.request.RestrictedCall;
 import dev.lockstep.raft.spi.AccessPolicy;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
@@ -22,8 +22,7 @@ import org.jspecify.annotations.Nullable;
  * The state machine of a coordination group. It routes requests to its structures and issues
  * tokens.
  */
-public final class CoordinationMachine
-        implements PublishingStateMachine, KeepAliveMachine, SharedQuotaMachine {
+public final class CoordinationMachine implements PublishingStateMachine, KeepAliveMachine {
     private static final int SNAPSHOT_VERSION = 1;
 
     /** Adds the quota. Used only while there is one, because older versions reject it. */
@@ -94,22 +93,17 @@ public final class CoordinationMachine
     public void validateProposal(Payload command) {
         Structure.Operation operation = decode(command);
         features.checkProposal(operation.featureLevel());
+        RestrictedCall.reserve(policies -> reserve(policies, command, operation));
         quota.checkProposal(poolOf(command), operation);
     }
 
-    @Override
-    public @Nullable Runnable reserve(List<AccessPolicy> policies, Payload command) {
+    private @Nullable Runnable reserve(
+            List<AccessPolicy> policies, Payload command, Structure.Operation operation) {
         Tenant tenant = shares.tenantOf(policies, command);
-        if (tenant == null) {
-            return null;
-        }
-        long growth;
-        try {
-            growth = decode(command).growthBytes();
-        } catch (IllegalArgumentException malformed) {
-            return null; // validateProposal refuses it
-        }
-        return growth <= 0 ? null : shares.reserve(tenant, poolOf(command), growth, command);
+        long growth = tenant == null ? 0 : operation.growthBytes();
+        return tenant == null || growth <= 0
+                ? null
+                : shares.reserve(tenant, poolOf(command), growth, command);
     }
 
     /** Commands that keep leases alive or free them must not wait for memory. */

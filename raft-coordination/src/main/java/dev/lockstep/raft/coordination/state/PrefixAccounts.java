@@ -59,7 +59,7 @@ final class PrefixAccounts {
 
     /** The length keeps the keys of one map from being a prefix of another's. */
     private static String keyOf(QuotaPool pool, String map, String name) {
-        return pool.ordinal() + "/" + map.length() + "/" + map + name;
+        return pool.name() + "/" + map.length() + "/" + map + name;
     }
 
     /**

@@ -10,11 +10,13 @@ import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.runtime.request.RestrictedCall;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.ResourceUse;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -190,15 +192,29 @@ class QuotaSharesTest {
     private Payload send(Tenant tenant, Payload command) {
         Runnable release = reserve(tenant, command);
         Payload response = apply(command);
-        if (release != null) {
-            release.run();
-        }
+        release.run();
         return response;
     }
 
     private Runnable reserve(Tenant tenant, Payload command) {
         machine.shares().identifyWith(policy -> tenant);
-        return machine.reserve(List.of(CoordinationPolicy.readOnly()), command);
+        machine.quota().limitLocally(4 * QUOTA_BYTES); // forgets earlier proposals, as hosts do
+        CompletableFuture<Object> call =
+                RestrictedCall.propose(
+                        List.of(CoordinationPolicy.readOnly()),
+                        () -> {
+                            try {
+                                machine.validateProposal(command);
+                                return new CompletableFuture<>();
+                            } catch (NotDone e) {
+                                return CompletableFuture.failedFuture(e);
+                            }
+                        },
+                        (release, failure) -> release.run());
+        if (call.isDone()) {
+            throw (NotDone) call.handle((value, failure) -> failure).join();
+        }
+        return () -> call.complete(command);
     }
 
     private Payload apply(Payload command) {
@@ -209,7 +225,7 @@ class QuotaSharesTest {
     }
 
     private ResourceUse use(QuotaPool pool) {
-        return machine.shares().report("g").get(pool.ordinal());
+        return machine.shares().report("g").get(List.of(QuotaPool.values()).indexOf(pool));
     }
 
     private CoordinationMachine restored() {
