@@ -310,18 +310,19 @@ public final class HostGroups {
                 closing == null
                         ? CompletableFuture.completedFuture(null)
                         : closing.lifecycle().close();
-        // Wait for the group's queued work, or a snapshot being written would survive the removal.
-        CompletableFuture<Void> unusedRun =
-                stopped.thenRunAsync(() -> {}, assignment.apply)
-                        .thenRunAsync(() -> {}, assignment.snapshot)
-                        .thenRunAsync(() -> {}, receiveLoop::execute)
-                        .thenRunAsync(removal::run, logLoop::execute);
-        EventLoop.Cancellation unusedDeadline =
+        EventLoop.Cancellation deadline =
                 first.loop()
                         .at(
                                 first.clock().nanoTime()
                                         + options.host().proposalTimeout().toNanos(),
                                 removal::expire);
+        // Wait for the group's queued work, or a snapshot being written would survive the removal.
+        CompletableFuture<Void> unusedRun =
+                stopped.thenRunAsync(() -> {}, assignment.apply)
+                        .thenRunAsync(() -> {}, assignment.snapshot)
+                        .thenRunAsync(() -> {}, receiveLoop::execute)
+                        .thenRunAsync(removal::run, logLoop::execute)
+                        .thenRunAsync(deadline::cancel, first.loop()::execute);
         return removal.future();
     }
 

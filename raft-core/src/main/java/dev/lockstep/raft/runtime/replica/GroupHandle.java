@@ -554,9 +554,9 @@ public final class GroupHandle implements PendingCall.Group {
     public CompletableFuture<Void> stopped() {
         PendingCall<Void> call = new PendingCall<>(this, PendingCall.Route.CORE_APPLY_COMPLETION);
         CompletableFuture<Void> result = call.future();
+        // anyOf detaches from the group when the caller cancels.
         CompletableFuture<?> unusedEnd =
-                lifecycle
-                        .idle()
+                CompletableFuture.anyOf(lifecycle.idle(), result)
                         .handle(
                                 (done, cause) -> {
                                     call.deliver(() -> end(result, cause));
