@@ -8,6 +8,7 @@ import dev.lockstep.raft.spi.FairShare;
 import dev.lockstep.raft.spi.ResourceUse;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -42,7 +43,7 @@ public final class QuotaShares {
     private final Map<Share, Long> reserved = new HashMap<>();
 
     /** The sums of {@link #reserved}, by pool. Guarded by {@code this}. */
-    private final long[] reservedInPool = new long[QuotaPool.values().length];
+    private final Map<QuotaPool, Long> reservedInPool = new EnumMap<>(QuotaPool.class);
 
     private volatile Function<AccessPolicy, @Nullable Tenant> tenants = policy -> null;
     private volatile boolean caughtUp;
@@ -94,7 +95,7 @@ public final class QuotaShares {
         Share share = new Share(tenant.id(), pool);
         long own = reserved.getOrDefault(share, 0L);
         long free = pool.limitBytes(quota.effectiveBytes()) - quota.usedBytes(pool);
-        long unreserved = free - reservedInPool[pool.ordinal()];
+        long unreserved = free - reservedInPool.getOrDefault(pool, 0L);
         if (!FairShare.STORED.allows(held(tenant, pool, null) + own, growth, unreserved)) {
             long held = held(tenant, pool, command);
             if (!FairShare.STORED.allows(held, growth, free)) {
@@ -115,7 +116,7 @@ public final class QuotaShares {
 
     private synchronized void addReserved(Share share, long bytes) {
         reserved.merge(share, bytes, (before, more) -> before + more == 0 ? null : before + more);
-        reservedInPool[share.pool().ordinal()] += bytes;
+        reservedInPool.merge(share.pool(), bytes, Long::sum);
     }
 
     /**
