@@ -21,9 +21,6 @@ final class ConnectionMemory {
     /** No further page of events is encoded while this much is unsent: one write to the socket. */
     static final int PAGE_WINDOW_BYTES = 64 << 10;
 
-    /** A connection may always have this much in flight per group: a few small requests. */
-    private static final int GUARANTEED_BYTES = 2 << 10;
-
     /** How long a connection may hold responses without progress while memory is short. */
     private static final long STALL_MILLIS = 2000;
 
@@ -60,7 +57,6 @@ final class ConnectionMemory {
         }
         long bytes = weightBytes(request);
         if (reserved
-                || account.bytes() + bytes <= GUARANTEED_BYTES
                 || request instanceof Request.KeepAlive
                 || request instanceof Request.CloseSession) {
             account.charge(bytes);
