@@ -52,6 +52,7 @@ class SharedLogLimitTest {
     /** The hosts on which the snapshots of the busy groups fail. */
     private final Set<Integer> broken = new HashSet<>();
 
+    private int logBytes = LOG_BYTES;
     private int boots;
 
     private final class Counter implements StateMachine {
@@ -110,7 +111,7 @@ class SharedLogLimitTest {
                         .storage(
                                 FileStorage.on(mounted[i], time.random().fork("b" + boots))
                                         .withSegmentBytes(SEGMENT_BYTES)
-                                        .withLogBytes(LOG_BYTES))
+                                        .withLogBytes(logBytes))
                         .transport(network.transport(NODES.get(i), processes[i], true))
                         .workers(processes[i])
                         .clock(clock)
@@ -233,6 +234,45 @@ class SharedLogLimitTest {
         processes[0].kill();
         pass(10_000);
         assertThat(count(1, "busy")).isGreaterThanOrEqualTo(done);
+    }
+
+    @Test
+    void idleGroupThatNeverCompactsOnAFollowerPinsNoOldSegment() throws IOException {
+        broken.add(2);
+        for (int i = 0; i < 60; i++) {
+            await(hosts[0].group("busy").propose(Payload.wrap(new byte[8 << 10])));
+        }
+        List<String> old = segmentsOf(2);
+        for (int i = 0; i < 400; i++) {
+            await(hosts[2].group("quiet").propose(Payload.wrap(new byte[8 << 10])));
+            pass(50);
+        }
+        assertThat(segmentsOf(2)).doesNotContainAnyElementsOf(old);
+        processes[2].kill();
+        disks[2].losePower();
+        start(2);
+        pass(5000);
+        assertThat(count(2, "busy")).isEqualTo(60);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2 << 10, 30 << 10})
+    void healthyGroupKeepsWritingToTheSmallestLog(int bytes) throws IOException {
+        logBytes = 4 * SEGMENT_BYTES;
+        for (int i = 0; i < 3; i++) {
+            processes[i].kill();
+            disks[i].losePower();
+            start(i);
+        }
+        RaftGroup group = hosts[0].group("busy");
+        await(group.awaitReady());
+        int wanted = 4 * logBytes / bytes;
+        int done = 0;
+        for (int i = 0; i < 2 * wanted && done < wanted; i++, pass(50)) {
+            Payload command = Payload.wrap(new byte[bytes]);
+            done += await(group.propose(command).handle((r, e) -> e == null ? 1 : 0));
+        }
+        assertThat(done).isEqualTo(wanted);
     }
 
     /** Entries that leave a quarter of each segment unused must not look like dead space. */
