@@ -96,27 +96,29 @@ class FailedStoreTest {
         assertThat(fault.code()).isEqualTo(Fault.Code.STATE_MACHINE_FAILED);
     }
 
-    /** The snapshot is queued after another group's, on one of two threads. */
+    /** The snapshot is queued after those of two other groups, which hold both threads. */
     @Test
     void storeThatFailedToCommitIsNotSyncedForAPendingSnapshot() throws Exception {
-        CountDownLatch begun = new CountDownLatch(1);
+        CountDownLatch begun = new CountDownLatch(2);
         CountDownLatch free = new CountDownLatch(1);
-        SumMachine slow =
-                new SumMachine() {
-                    @Override
-                    public SnapshotSource snapshot() {
-                        return out -> {
-                            begun.countDown();
-                            pass(free);
-                        };
-                    }
+        class Slow extends SumMachine {
+            @Override
+            public SnapshotSource snapshot() {
+                return out -> {
+                    begun.countDown();
+                    pass(free);
                 };
+            }
+        }
         RaftHost host = cluster.startAlone("n1");
-        RaftGroup before = host.open("slow", ALONE, slow);
-        RaftGroup unusedBetween = host.open("elsewhere", ALONE, new SumMachine());
         RaftGroup group = host.open("own", ALONE, store);
-        Payload unusedResponse = get(before.propose(Payload.of(1)));
-        CompletableFuture<Long> unusedSnapshot = before.snapshot();
+        Payload unusedResponse;
+        CompletableFuture<Long> unusedSnapshot;
+        for (String name : List.of("slow-1", "slow-2")) {
+            RaftGroup before = host.open(name, ALONE, new Slow());
+            unusedResponse = get(before.propose(Payload.of(1)));
+            unusedSnapshot = before.snapshot();
+        }
         pass(begun);
         unusedResponse = get(group.propose(Payload.of(1)));
         unusedSnapshot = group.snapshot();
