@@ -5,6 +5,9 @@ import static dev.lockstep.raft.client.TestCluster.seeded;
 import static dev.lockstep.raft.client.TestCluster.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.client.wire.Address;
+import dev.lockstep.raft.client.wire.FrameHandler;
+import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.model.EventBatch;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.GroupClient;
@@ -12,12 +15,18 @@ import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.node.Subscription;
 import dev.lockstep.raft.spi.MemoryUse;
 import dev.lockstep.raft.spi.ResourceUse;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -94,21 +103,34 @@ class ManySubscriptionsTest {
     }
 
     @Test
-    void eventForAllSubscriptionsIsSentWithinTheBudget() {
-        AtomicLong peakBytes = new AtomicLong();
-        var events = await(500, "y");
-        until(() -> resource("subscriptions").used() == 500);
-        for (var event : events) {
-            var unused =
-                    event.thenRun(
-                            () ->
-                                    peakBytes.accumulateAndGet(
-                                            host.memory().usedBytes(MemoryUse.RESULTS), Math::max));
+    void pagesWaitUnencodedForAClientThatDoesNotRead() throws IOException {
+        try (Socket stalled = new Socket()) {
+            stalled.setReceiveBufferSize(4096);
+            int port = Address.parse(seed).port();
+            stalled.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+            send(stalled, 0, new Request.Hello(FrameHandler.VERSION, ""));
+            for (int id = 1; id <= 500; id++) {
+                send(stalled, id, new Request.NextEvents("g", "y", index, false));
+            }
+            until(() -> resource("subscriptions").used() == 500);
+            var events = await(20, "y"); // woken after the stalled ones
+            until(() -> resource("subscriptions").used() == 520);
+
+            assertThat(failure(group.propose(Payload.of("y".repeat(30_000))))).isNull();
+            assertThat(events).allMatch(event -> failure(event) == null);
+            assertThat(host.memory().usedBytes(MemoryUse.RESULTS)).isLessThan(BUDGET / 2);
         }
-        Payload topic = Payload.of("y".repeat(30_000));
-        assertThat(failure(group.propose(topic))).isNull();
-        assertThat(events).allMatch(event -> failure(event) == null);
-        assertThat(peakBytes).hasValueLessThan(BUDGET / 2);
+        until(() -> host.memory().usedBytes(MemoryUse.SUBSCRIPTIONS) == 0);
+    }
+
+    private static void send(Socket socket, long id, Request request) throws IOException {
+        ByteBuf body = Unpooled.buffer().writeLong(id);
+        request.writeTo(body);
+        CRC32C crc = new CRC32C();
+        crc.update(body.nioBuffer());
+        ByteBuf frame =
+                Unpooled.buffer().writeInt(body.readableBytes()).writeInt((int) crc.getValue());
+        socket.getOutputStream().write(ByteBufUtil.getBytes(frame.writeBytes(body)));
     }
 
     @Test
