@@ -16,6 +16,7 @@ import dev.lockstep.raft.runtime.apply.SessionMemory;
 import dev.lockstep.raft.runtime.apply.WitnessStateMachine;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.runtime.replica.Replica;
@@ -35,7 +36,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -76,7 +76,7 @@ final class GroupOpener {
             List<NodeId> listed,
             StateMachine machine,
             GroupHandle handle,
-            Executor snapshotLoop,
+            GroupTasks snapshotLoop,
             long seed) {
         /** Returns whether the group was closed while it was being opened. */
         boolean isClosed() {

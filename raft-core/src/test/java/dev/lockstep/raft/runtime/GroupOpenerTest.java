@@ -27,6 +27,7 @@ import dev.lockstep.raft.runtime.apply.QueryLoops;
 import dev.lockstep.raft.runtime.apply.SessionMemory;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.loop.Callbacks;
+import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.monitor.FlightRecorder;
 import dev.lockstep.raft.runtime.monitor.LogRateLimiter;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
@@ -204,7 +205,7 @@ class GroupOpenerTest {
                         List.of(NODE),
                         new Machine(),
                         handle,
-                        loop::execute,
+                        new GroupTasks(loop::execute),
                         1));
         loop.runAll();
     }

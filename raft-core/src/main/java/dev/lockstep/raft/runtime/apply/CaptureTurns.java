@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
@@ -15,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  * it captures, and ends the turn when it has released the copy. Turns are granted in order of
  * request, alternately to the groups that a caller or peer waits for and to the others.
  *
- * <p>A state machine may hang, before it has captured anything or while its copy is processed. Its
- * turn then lapses, which means that it does not count. Thread-safe.
+ * <p>A state machine may hang before it has captured anything, while its copy is processed, or in
+ * earlier work that the copy waits for. Its turn then lapses, which means that it does not count.
+ * Thread-safe.
  */
 public final class CaptureTurns {
     private static final long CHECK_NANOS = Duration.ofSeconds(1).toNanos();
@@ -125,12 +127,13 @@ public final class CaptureTurns {
     public final class Turn {
         private final Object owner;
         private final Runnable onGrant;
-        private volatile boolean granted;
+        private boolean granted;
         private boolean hasCaptured;
 
         /** Null until a thread works on the copy. */
         private volatile @Nullable LongSupplier progress;
 
+        private BooleanSupplier isOwnerBusy = () -> false;
         private long lastProgress;
         private int idleChecks;
 
@@ -150,24 +153,25 @@ public final class CaptureTurns {
                 if (granted) {
                     return true;
                 }
-                if (holders.size() < limit && routine.isEmpty()) {
-                    grant();
-                } else {
+                if (holders.size() >= limit || !routine.isEmpty()) {
                     routine.add(this); // so that a request never delays a turn
                     if (isAwaited) {
                         awaited.add(this);
                     }
+                    return false;
                 }
+                grant();
             }
             scheduleCheck();
-            return granted;
+            return true;
         }
 
-        /** Counts one check, unless the copy waits for a thread or its output has grown. */
+        /** Counts one check, unless the copy waits for a free thread or its output has grown. */
         private int countIdleChecks() {
             LongSupplier work = progress;
             long now = work == null ? 0 : work.getAsLong();
-            idleChecks = hasCaptured && (work == null || now != lastProgress) ? 0 : idleChecks + 1;
+            boolean advances = work == null ? !isOwnerBusy.getAsBoolean() : now != lastProgress;
+            idleChecks = hasCaptured && advances ? 0 : idleChecks + 1;
             lastProgress = now;
             return idleChecks;
         }
@@ -184,9 +188,14 @@ public final class CaptureTurns {
             granted = true;
         }
 
-        /** Records that the owner holds a copy, until {@link #end}. */
-        public void captured() {
+        /**
+         * Records that the owner holds a copy, until {@link #end}.
+         *
+         * @param isOwnerBusy tells any thread whether the copy waits for other work of its owner
+         */
+        public void captured(BooleanSupplier isOwnerBusy) {
             synchronized (CaptureTurns.this) {
+                this.isOwnerBusy = isOwnerBusy;
                 hasCaptured = true;
                 idleChecks = 0;
                 lapsed.remove(this);

@@ -2,12 +2,12 @@ package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.StateHasher;
 import java.util.OptionalLong;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -31,7 +31,7 @@ public final class StateHashing {
 
     private final StateHasher hasher;
     private final Applier applier;
-    private final Executor worker;
+    private final GroupTasks worker;
     private final ObjLongConsumer<Runnable> timer;
     private final HashBudget hostBudget;
     private final CaptureTurns turns;
@@ -68,7 +68,7 @@ public final class StateHashing {
     public StateHashing(
             StateHasher hasher,
             Applier applier,
-            Executor worker,
+            GroupTasks worker,
             ObjLongConsumer<Runnable> timer,
             HashBudget hostBudget,
             CaptureTurns turns,
@@ -135,7 +135,7 @@ public final class StateHashing {
         try {
             StateHash library = applier.state().hash(OptionalLong.empty());
             LongSupplier captured = hasher.capture();
-            turn.captured();
+            turn.captured(worker::isRunning);
             long captureNanos = clock.nanoTime() - startNanos;
             worker.execute(() -> compute(library, captured, captureNanos, turn));
         } catch (Throwable e) { // as for a snapshot, no state has changed

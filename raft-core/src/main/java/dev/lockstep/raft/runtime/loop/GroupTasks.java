@@ -13,6 +13,7 @@ public final class GroupTasks implements Executor {
     private final Executor loop;
     private List<Runnable> waiting = List.of();
     private int unfinished;
+    private int running;
 
     public GroupTasks(Executor loop) {
         this.loop = loop;
@@ -26,9 +27,11 @@ public final class GroupTasks implements Executor {
         try {
             loop.execute(
                     () -> {
+                        addRunning(1);
                         try {
                             task.run();
                         } finally {
+                            addRunning(-1);
                             finished();
                         }
                     });
@@ -36,6 +39,15 @@ public final class GroupTasks implements Executor {
             finished();
             throw e;
         }
+    }
+
+    private synchronized void addRunning(int change) {
+        running += change;
+    }
+
+    /** Returns whether a thread is executing one of the tasks. */
+    public synchronized boolean isRunning() {
+        return running > 0;
     }
 
     private void finished() {

@@ -34,6 +34,7 @@ import dev.lockstep.raft.runtime.apply.SessionExpiry;
 import dev.lockstep.raft.runtime.apply.SessionMemory;
 import dev.lockstep.raft.runtime.apply.StateHashing;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.ClockOffsetWarning;
@@ -58,7 +59,6 @@ import dev.lockstep.raft.spi.StateMachine;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -145,7 +145,7 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
             CoreLoop loop,
             LogStore store,
             EventLoop readLoop,
-            Executor snapshotLoop,
+            GroupTasks snapshotLoop,
             EventLoop receiveLoop,
             StateMachine machine,
             @Nullable DurableMachineState durable,

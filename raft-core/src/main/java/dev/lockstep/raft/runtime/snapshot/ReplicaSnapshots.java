@@ -16,6 +16,7 @@ import dev.lockstep.raft.runtime.apply.ApplyFaults;
 import dev.lockstep.raft.runtime.apply.CaptureTurns;
 import dev.lockstep.raft.runtime.apply.CapturedState;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
@@ -42,7 +43,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private final Applier applier;
     private final SnapshotStore store;
     private final SnapshotMemory memory;
-    private final Executor writeLoop;
+    private final GroupTasks writeLoop;
     private final EventLoop receiveLoop;
     private final EventLoop readLoop;
     private RaftOptions options;
@@ -69,7 +70,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
             SnapshotStore store,
             SnapshotMemory memory,
             RaftOptions options,
-            Executor writeLoop,
+            GroupTasks writeLoop,
             EventLoop receiveLoop,
             EventLoop readLoop,
             RaftListener listener) {
@@ -256,7 +257,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         applier.capture(
                 task.meta().byReference(),
                 state -> {
-                    turn.captured();
+                    turn.captured(writeLoop::isRunning);
                     capturing = null;
                     memory.writes.charge(state.replicated().size());
                     writeLoop.execute(

@@ -39,7 +39,7 @@ class CaptureTurnsTest {
         request("third", false);
         check(2);
         assertThat(turns.holders()).containsExactly("second");
-        hung.captured();
+        hung.captured(() -> false);
         second.end();
         assertThat(turns.holders()).containsExactly("hung");
         hung.end();
@@ -49,12 +49,20 @@ class CaptureTurnsTest {
     @Test
     void turnWhoseOutputGrowsNeitherLapsesNorIsCancelled() {
         Turn slow = request("slow", false);
-        slow.captured();
+        slow.captured(() -> false);
         slow.working(new AtomicLong()::incrementAndGet);
         request("second", false);
         check(100);
         slow.cancel();
         assertThat(granted).containsExactly("slow");
+    }
+
+    @Test
+    void copyThatWaitsForAFreeThreadKeepsItsTurn() {
+        request("queued", false).captured(() -> false);
+        request("second", false);
+        check(100);
+        assertThat(granted).containsExactly("queued");
     }
 
     @Test

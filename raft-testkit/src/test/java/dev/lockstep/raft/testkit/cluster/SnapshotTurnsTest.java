@@ -46,6 +46,7 @@ class SnapshotTurnsTest {
 
     private final class Machine implements StateMachine, StateHasher {
         Duration writeTime = Duration.ofMillis(100);
+        boolean applyFailsSlowly;
         boolean fails;
         int finished;
 
@@ -63,6 +64,10 @@ class SnapshotTurnsTest {
 
         @Override
         public Payload apply(Command command) {
+            if (applyFailsSlowly) {
+                time.sleep(Duration.ofMillis(500).toNanos());
+                throw new IllegalStateException("a bug in the state machine");
+            }
             return Payload.EMPTY;
         }
 
@@ -212,6 +217,26 @@ class SnapshotTurnsTest {
     }
 
     @Test
+    void snapshotsThatWaitBehindTheirOwnStuckHashesDoNotBlockOthers() throws IOException {
+        hashes = true;
+        start(0);
+        machines.forEach(each -> each.writeTime = Duration.ZERO);
+        pass(10_000);
+        for (int i = 0; i < 3; i++) {
+            machines.get(i).writeTime = FOREVER;
+            await(groups.get(i).propose(Payload.EMPTY));
+        }
+        pass(60_000);
+        assertThat(copies).isEqualTo(3);
+        for (RaftGroup group : groups.subList(0, 3)) {
+            CompletableFuture<?> unused = group.snapshot();
+        }
+        pass(15_000);
+        await(groups.get(3).propose(Payload.EMPTY));
+        await(groups.get(3).snapshot());
+    }
+
+    @Test
     void requestedSnapshotOvertakesTheAutomaticOnes() throws IOException {
         start(5);
         writeToAll(5, 0);
@@ -227,6 +252,20 @@ class SnapshotTurnsTest {
         groups.subList(10, 25).forEach(RaftGroup::close);
         pass(900);
         assertThat(machines.subList(25, GROUPS)).allMatch(each -> each.finished == 1);
+        assertThat(resource("snapshots").used()).isZero();
+    }
+
+    @Test
+    void groupThatHaltsBeforeItsCaptureGivesUpItsTurn() throws IOException {
+        start(0);
+        machines.get(0).applyFailsSlowly = true;
+        CompletableFuture<?> unusedWrite = groups.get(0).propose(Payload.EMPTY);
+        pass(100);
+        CompletableFuture<?> unusedSnapshot = groups.get(0).snapshot();
+        pass(10);
+        assertThat(resource("snapshots").used()).isOne();
+        pass(600);
+        assertThat(machines.get(0).finished).isZero();
         assertThat(resource("snapshots").used()).isZero();
     }
 
