@@ -40,6 +40,18 @@ class GroupAccountTest {
     }
 
     @Test
+    void reservationThatIsNotTakenOverIsReleased() {
+        GroupAccount account = open();
+        account.set(1 << 20);
+        MemoryBudget.Account reservation = budget.account(MemoryUse.REQUESTS);
+        reservation.charge(1 << 20);
+
+        account.set(2 << 20, reservation);
+
+        assertThat(budget.usedBytes()).isEqualTo(2 << 20);
+    }
+
+    @Test
     void loanOfAReservationIsNotGrantedTwice() {
         MemoryBudget.Account reservation = budget.account(MemoryUse.REQUESTS);
         assertThat(reservation.tryCharge(16 << 20)).isTrue();

@@ -156,12 +156,14 @@ class SharedLogLimitTest {
         return done;
     }
 
-    /** Each write takes a block, so these use the rest of the log several times over. */
+    /** These writes use the rest of the log several times over. */
     private void assertQuietGroupIsServed() {
         for (int i = 0; i < 150; i++) {
-            await(hosts[2].group("quiet").propose(Payload.of(i)));
+            await(hosts[2].group("quiet").propose(Payload.wrap(new byte[4 << 10])));
             pass(50);
-            assertThat(disks[2].usedBytes()).isLessThan(LOG_BYTES + 2 * SEGMENT_BYTES);
+            for (SimulatedDisk disk : disks) {
+                assertThat(disk.usedBytes()).isLessThan(LOG_BYTES + 2 * SEGMENT_BYTES);
+            }
         }
     }
 
@@ -175,7 +177,6 @@ class SharedLogLimitTest {
         broken.add(2);
         long done = flood("busy", 8 << 10, burst);
         assertThat(done * (8 << 10)).isGreaterThan(LOG_BYTES);
-        assertQuietGroupIsServed();
         ResourceUse use =
                 hosts[2].resources().stream()
                         .filter(each -> each.name().equals("log-disk"))
@@ -185,6 +186,7 @@ class SharedLogLimitTest {
         assertThat(use.owners().get(0).name()).isEqualTo("group busy");
         // A snapshot from the leader may have just emptied its log.
         assertThat(use.owners().get(0).used()).isBetween(1L, use.used());
+        assertQuietGroupIsServed();
 
         broken.clear();
         pass(40_000);
@@ -225,6 +227,25 @@ class SharedLogLimitTest {
         }
         assertThat(count(2, "quiet")).isEqualTo(100);
         assertThat(disks[2].usedBytes()).isLessThan(LOG_BYTES + 2 * SEGMENT_BYTES);
+    }
+
+    @Test
+    void healthyGroupCommitsWithAFollowerWhoseLogAnotherGroupHasOverfilled() throws IOException {
+        lead("quiet", 0);
+        broken.add(2);
+        for (int i = 0; i < 100; i++) {
+            await(hosts[0].group("busy").propose(Payload.wrap(new byte[8 << 10])));
+        }
+        pass(500);
+        processes[2].kill();
+        logBytes = 8 * SEGMENT_BYTES;
+        disks[2].losePower();
+        start(2);
+        pass(5000);
+        processes[1].kill();
+        for (int i = 1; i <= 5; i++) {
+            assertThat(await(hosts[0].group("quiet").propose(Payload.EMPTY)).asLong()).isEqualTo(i);
+        }
     }
 
     @Test
