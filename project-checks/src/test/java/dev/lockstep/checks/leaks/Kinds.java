@@ -376,7 +376,7 @@ final class Kinds {
                 },
                 RaftClient.class);
         // A disconnected subscriber may return. A session that was closed through another host
-        // counts against the client's limit on this one until its timeout.
+        // is remembered on this one until its timeout, or until its client nears the limit.
         keeps("EvictedTopics.absent", "ClientQuota.sessionDeadlines");
         heavy(
                 "host with a server and a client",

@@ -6,7 +6,9 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.SessionId;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +31,10 @@ final class ClientQuota {
     private final String client;
     private final Limits limits;
     private final Map<SessionKey, Long> sessionDeadlines = new HashMap<>();
+
+    /** Whether a session has been requested since the last {@link #sessionsToVerify}. */
+    private boolean wantsSessions;
+
     private int connections;
     private int requests;
     private int openingSessions;
@@ -119,6 +125,7 @@ final class ClientQuota {
 
     /** Counts a session that is being opened, or throws {@link NotDone}. */
     void reserveSession() {
+        wantsSessions = true;
         if (sessionDeadlines.size() + openingSessions >= limits.sessions) {
             throw new NotDone(
                     NotDone.Reason.TOO_MANY_SESSIONS,
@@ -143,6 +150,22 @@ final class ClientQuota {
 
     void closeSession(String group, SessionId id) {
         sessionDeadlines.remove(new SessionKey(group, id));
+    }
+
+    /**
+     * Returns the sessions by group if the client is approaching its limit, and otherwise none.
+     * Some may have been closed through another host.
+     */
+    Map<String, List<SessionId>> sessionsToVerify() {
+        if (!wantsSessions || sessionDeadlines.size() < limits.sessions / 2) {
+            return Map.of();
+        }
+        wantsSessions = false;
+        Map<String, List<SessionId>> byGroup = new HashMap<>();
+        for (SessionKey key : sessionDeadlines.keySet()) {
+            byGroup.computeIfAbsent(key.group, group -> new ArrayList<>()).add(key.id);
+        }
+        return byGroup;
     }
 
     void expireSessions(long nowNanos) {

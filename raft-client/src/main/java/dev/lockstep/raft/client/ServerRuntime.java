@@ -5,7 +5,10 @@ import dev.lockstep.raft.client.wire.NetworkLoop;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
+import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.node.SessionRelay;
+import dev.lockstep.raft.runtime.request.DirectCalls;
 import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
 import dev.lockstep.raft.transport.netty.platform.SocketBackend;
@@ -222,6 +225,7 @@ final class ServerRuntime {
         List.copyOf(connections).forEach(connection -> connection.tick(TICK_MILLIS));
         long now = System.nanoTime();
         quotas.values().forEach(quota -> quota.expireSessions(now));
+        quotas.values().forEach(this::forgetEndedSessions);
         quotas.values().removeIf(ClientQuota::isUnused);
         usage =
                 new ClientUsage(
@@ -232,6 +236,22 @@ final class ServerRuntime {
                                                         subscriptionMemory.bytesOf(quota.client())))
                                 .toList(),
                         subscriptionMemory.limitBytes());
+    }
+
+    /** A client often opens a session through its seed, and closes it through the leader. */
+    private void forgetEndedSessions(ClientQuota quota) {
+        for (Map.Entry<String, List<SessionId>> held : quota.sessionsToVerify().entrySet()) {
+            String group = held.getKey();
+            SessionRelay relay = host.sessionRelay(group);
+            if (relay != null) {
+                // After a failure, the client's next request for a session causes another attempt.
+                var unused =
+                        DirectCalls.start(() -> relay.ended(held.getValue()))
+                                .thenAcceptAsync(
+                                        ended -> ended.forEach(id -> quota.closeSession(group, id)),
+                                        loop);
+            }
+        }
     }
 
     /** Drains the connections and stops the threads. Waits for that unless called on the loop. */

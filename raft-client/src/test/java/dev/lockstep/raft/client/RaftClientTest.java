@@ -111,6 +111,18 @@ class RaftClientTest {
     }
 
     @Test
+    void sessionThatWasClosedThroughAnotherHostStopsCounting() throws Exception {
+        String seed = start(ClientServer.builder().maxSessionsPerClient(2));
+        GroupClient group = cluster.remote(seeded(seed));
+        group.openSession().get();
+        SessionId closed = group.openSession().get().id();
+        cluster.hosts.get("n1").sessionRelay("g").close(closed).get();
+
+        until(() -> failure(group.openSession()) == null);
+        assertThat(reason(group.openSession())).isEqualTo(NotDone.Reason.TOO_MANY_SESSIONS);
+    }
+
+    @Test
     void sessionsDeduplicateAndAreBounded() throws Exception {
         RaftClient client =
                 cluster.client(seeded(start(ClientServer.builder().maxSessionsPerClient(1))));

@@ -97,6 +97,10 @@ public final class AppliedState {
         return sessions.quotaBytes();
     }
 
+    public boolean hasSession(SessionId session) {
+        return sessions.contains(session);
+    }
+
     public int sessions() {
         return sessions.size();
     }

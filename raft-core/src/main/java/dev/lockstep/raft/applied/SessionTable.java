@@ -64,6 +64,10 @@ final class SessionTable {
         return sessions.size();
     }
 
+    boolean contains(SessionId id) {
+        return find(id) != null;
+    }
+
     /** Returns whether an entry is needed to expire a session or to keep session time advancing. */
     boolean needsEntry(long entryMillis, long idleMillis) {
         Session oldest = sessions.oldest();

@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.runtime.replica.SessionChanges;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -79,6 +80,11 @@ public final class SessionRelay {
         return group.callbacks()
                 .failStop()
                 .call(() -> group.proposeOnce(command, stream, position, after));
+    }
+
+    /** Returns those of some sessions that have been closed or have expired, linearizably. */
+    public CompletableFuture<List<SessionId>> ended(List<SessionId> sessions) {
+        return SessionChanges.ended(group, List.copyOf(sessions));
     }
 
     /** Ends a session. Succeeds if it has already ended. */
