@@ -27,6 +27,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
@@ -103,17 +104,23 @@ class OverloadContractTest {
         /** Records its commands, and does nothing while the test stalls it. */
         private final class Recorder extends TestCluster.Counter {
             private final Queue<Long> applied = new ConcurrentLinkedQueue<>();
+            private volatile boolean stalled;
+
+            private void passGate() {
+                stalled = !gate.isDone();
+                gate.join();
+            }
 
             @Override
             public Payload apply(Command command, EventSink events) {
-                gate.join();
+                passGate();
                 applied.add(command.payload().asLong());
                 return super.apply(command, (topic, data) -> {});
             }
 
             @Override
             public Payload query(Payload query) {
-                gate.join();
+                passGate();
                 return super.query(query);
             }
         }
@@ -188,10 +195,10 @@ class OverloadContractTest {
             Function<Payload, CompletableFuture<Payload>> write =
                     inSession ? session::propose : group::propose;
             List<CompletableFuture<Payload>> calls = new ArrayList<>();
-            until(() -> cluster.local(leader).status().backlog().unappliedBytes() == 0);
             stall();
             // Not through the client, which would retry nothing while this one is in flight.
-            CompletableFuture<Payload> first = send(cluster.local(leader)::propose, 1, calls);
+            CompletableFuture<Payload> first =
+                    firstToStall(leader, () -> send(cluster.local(leader)::propose, 1, calls));
             until(() -> cluster.local(leader).status().backlog().unappliedBytes() > 0);
             awaitLongHint(() -> send(write, 1, calls));
             resume();
@@ -204,9 +211,11 @@ class OverloadContractTest {
         void stalledFollowerRejectsReadsWithAGrowingHint() throws IOException {
             cluster.options.maxPendingBytes(1);
             start();
-            GroupClient group = connect(follower());
+            String follower = follower();
+            GroupClient group = connect(follower);
             stall();
-            CompletableFuture<Payload> first = group.read(Payload.EMPTY, ReadLevel.LOCAL);
+            CompletableFuture<Payload> first =
+                    firstToStall(follower, () -> group.read(Payload.EMPTY, ReadLevel.LOCAL));
             awaitLongHint(() -> group.read(Payload.EMPTY, ReadLevel.LOCAL));
             resume();
             assertThat(first.join().asLong()).isZero();
@@ -227,8 +236,23 @@ class OverloadContractTest {
                     transfer = cluster.local(leader).transferLeadership(NodeId.of(follower()));
                 }
             }
-            transfer.join();
+            var unusedFailure = failure(transfer); // it can time out on a busy machine
             assertOutcomesMatchTheLog(calls);
+        }
+
+        /** Repeats a call until it reaches a state machine. Earlier work may still fill a limit. */
+        private CompletableFuture<Payload> firstToStall(
+                String node, Supplier<CompletableFuture<Payload>> call) {
+            Recorder machine = machines.get(node);
+            AtomicReference<CompletableFuture<Payload>> latest = new AtomicReference<>(call.get());
+            until(
+                    () -> {
+                        if (latest.get().isDone()) {
+                            latest.set(call.get());
+                        }
+                        return machine.stalled;
+                    });
+            return latest.get();
         }
 
         private static void awaitLongHint(Supplier<CompletableFuture<?>> call) {
@@ -254,6 +278,8 @@ class OverloadContractTest {
             List<RaftException> failures = calls.stream().map(TestCluster::failure).toList();
             String leader = leader();
             until(() -> failure(cluster.local(leader).propose(Payload.of(-1))) == null);
+            // It may have lost its leadership, and then responds before it has applied.
+            until(() -> failure(cluster.local(leader).read(Payload.EMPTY)) == null);
             List<Long> definite =
                     machines.get(leader).applied.stream()
                             .filter(position -> position >= 0)

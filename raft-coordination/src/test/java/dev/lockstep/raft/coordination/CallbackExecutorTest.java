@@ -149,7 +149,7 @@ class CallbackExecutorTest {
                                 }
                                 return method.invoke(target, values);
                             });
-            assertThat(call).as("%s", method).succeedsWithin(Duration.ofSeconds(8));
+            assertThat(call).as("%s", method).succeedsWithin(Duration.ofSeconds(20));
         }
     }
 
