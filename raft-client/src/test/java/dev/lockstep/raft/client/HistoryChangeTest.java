@@ -26,6 +26,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -177,6 +178,20 @@ class HistoryChangeTest {
         assertThat(remote.read(Payload.EMPTY, ReadLevel.sequential(fresh)).join().asLong())
                 .isEqualTo(21);
         assertThat(remote.nextEvents("", index).join().batches()).isNotEmpty();
+    }
+
+    @Test
+    void historyIsRememberedWhileTheGroupIsMissing() {
+        RaftClient impatient = cluster.client(seeded(address).timeout(Duration.ofMillis(200)));
+        GroupClient group = impatient.group("g");
+        until(() -> failure(group.read(Payload.EMPTY)) == null);
+        UUID history = group.history().orElseThrow();
+        cluster.local("a").close();
+        until(() -> failure(group.read(Payload.EMPTY)) != null);
+
+        // While this call times out, the client drops its routes to the idle group.
+        assertThat(failure(impatient.group("other").read(Payload.EMPTY))).isNotNull();
+        assertThat(group.history()).contains(history);
     }
 
     @Test

@@ -8,7 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.FrameHandler;
 import dev.lockstep.raft.client.wire.Request;
+import dev.lockstep.raft.client.wire.Response;
 import dev.lockstep.raft.model.EventBatch;
+import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftHost;
@@ -18,6 +20,7 @@ import dev.lockstep.raft.spi.ResourceUse;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -116,11 +119,30 @@ class ManySubscriptionsTest {
             var events = await(20, "y"); // woken after the stalled ones
             until(() -> resource("subscriptions").used() == 520);
 
-            assertThat(failure(group.propose(Payload.of("y".repeat(30_000))))).isNull();
+            long large = group.proposeStamped(Payload.of("y".repeat(30_000))).join().index();
             assertThat(events).allMatch(event -> failure(event) == null);
             assertThat(host.memory().usedBytes(MemoryUse.RESULTS)).isLessThan(BUDGET / 2);
+
+            group.propose(Payload.of("y")).join();
+            stalled.setReceiveBufferSize(1 << 20);
+            stalled.setSoTimeout(30_000);
+            for (int page = 0; page < 500; page++) {
+                assertThat(nextPage(stalled).batches().get(0).index()).isEqualTo(large);
+            }
         }
         until(() -> host.memory().usedBytes(MemoryUse.SUBSCRIPTIONS) == 0);
+    }
+
+    private static EventPage nextPage(Socket socket) throws IOException {
+        DataInputStream in = new DataInputStream(socket.getInputStream());
+        while (true) {
+            ByteBuf frame = Unpooled.wrappedBuffer(in.readNBytes(Integer.BYTES + in.readInt()));
+            Response response = Response.read(frame.skipBytes(Integer.BYTES + Long.BYTES));
+            assertThat(response).isNotInstanceOf(Response.Failure.class);
+            if (response instanceof Response.Events events) {
+                return events.page();
+            }
+        }
     }
 
     private static void send(Socket socket, long id, Request request) throws IOException {

@@ -16,6 +16,7 @@ import dev.lockstep.raft.node.SessionRelay;
 import dev.lockstep.raft.spi.Abandonable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -82,6 +83,18 @@ class WriteSafetyTest {
         assertThat(failure(plain)).isInstanceOf(OutcomeUnknown.class);
         assertThat(once.stream().map(call -> call.join().asLong())).containsExactly(1L, 2L);
         assertThat(applied()).isEqualTo(3);
+    }
+
+    @Test
+    void commandInFlightAtItsDeadlineIsNotReportedAsNotDone() throws Exception {
+        GroupClient group =
+                cluster.remote(seeded(cluster.serve("n1")).timeout(Duration.ofMillis(300)));
+        until(() -> failure(group.read(Payload.EMPTY)) == null);
+        cluster.links.get("n1").silent = true;
+
+        // On a busy machine, the deadline may pass before the command is sent.
+        assertThat(failure(group.propose(X)))
+                .matches(failure -> failure instanceof OutcomeUnknown || applied() == 0);
     }
 
     @Test
