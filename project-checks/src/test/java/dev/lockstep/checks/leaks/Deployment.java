@@ -32,7 +32,7 @@ final class Deployment implements AutoCloseable {
     private static final RaftOptions PATIENT =
             RaftOptions.defaults()
                     .with()
-                    .electionTimeout(Duration.ofSeconds(5)) // a busy machine stands still at times
+                    .electionTimeout(Duration.ofSeconds(3)) // a busy machine stands still at times
                     .proposalTimeout(Duration.ofMinutes(2))
                     .sessionTimeout(Duration.ofHours(1))
                     .build();
