@@ -108,6 +108,19 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'lockstep_groups_at_log_limit{node="n1"}', values: 0x20}
+      - {series: 'lockstep_groups_at_log_limit{node="n2"}', values: 0x9 1x10}
+    alert_rule_test:
+      - alertname: LockstepGroupAtLogLimit
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: critical, node: n2}
+            exp_annotations:
+              summary: A group on n2 has used its share of the log
+              description: Run lockstep status for the group and the remedy.
+
+  - interval: 1m
+    input_series:
       - {series: 'lockstep_log_write_seconds_sum{node="n1"}', values: 0+1x20}
       - {series: 'lockstep_log_write_seconds_count{node="n1"}', values: 0+100x20}
       - {series: 'lockstep_log_write_seconds_sum{node="n2"}', values: 0+30x20}

@@ -57,6 +57,14 @@ groups:
           summary: The disk of {{ $labels.node }} is full or has failed
           description: Free space or repair the disk. Do not restart a node whose disk is full.
 
+      - alert: LockstepGroupAtLogLimit
+        expr: lockstep_groups_at_log_limit > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A group on {{ $labels.node }} has used its share of the log
+          description: Run lockstep status for the group and the remedy.
+
       - alert: LockstepDiskSlow
         expr: rate(lockstep_log_write_seconds_sum[5m]) / rate(lockstep_log_write_seconds_count[5m]) > 0.1
         for: 5m

@@ -157,7 +157,7 @@ final class StatusCommand implements Callable<Integer> {
             return node.state().equals("DOWN") ? "down" : "not reporting";
         }
         return info.live() && info.ready() && info.groups() >= node.voterIn() + node.learnerIn()
-                ? (node.error() == null ? "ready" : "degraded")
+                ? (node.error() == null && !info.disk().equals("AT_BOUND") ? "ready" : "degraded")
                 : "not ready";
     }
 

@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param diskFault why the disk is full or has failed, or {@code null} if it accepts entries
  * @param lastErrors the most recent errors, oldest first
  * @param memory the use of the memory budget
+ * @param groupsAtLogLimit the names of the open groups that take no entries on this host because
+ *     they have used their share of the log, the largest first
  */
 public record HostStatus(
         HostIdentity identity,
@@ -42,14 +44,15 @@ public record HostStatus(
         Disk disk,
         @Nullable Fault diskFault,
         List<RecentError> lastErrors,
-        MemoryStatus memory) {
+        MemoryStatus memory,
+        List<String> groupsAtLogLimit) {
     /** The state of the log's disk. */
     public enum Disk {
         /** The log accepts all writes. */
         WRITABLE,
         /**
-         * The log is at its size limit. Writes succeed, but new proposals are rejected until groups
-         * have been compacted.
+         * The log has no room for the {@link HostStatus#groupsAtLogLimit} until snapshots free
+         * some. Other groups continue.
          */
         AT_BOUND,
         /**
@@ -64,6 +67,37 @@ public record HostStatus(
     public HostStatus {
         connectedPeers = List.copyOf(connectedPeers);
         lastErrors = List.copyOf(lastErrors);
+        groupsAtLogLimit = List.copyOf(groupsAtLogLimit);
+    }
+
+    /** Creates a status in which the log has room for every group. */
+    public HostStatus(
+            HostIdentity identity,
+            int groups,
+            int led,
+            int stopped,
+            List<NodeId> connectedPeers,
+            int mailboxDepth,
+            int logQueueDepth,
+            Duration oldestUnsynced,
+            Disk disk,
+            @Nullable Fault diskFault,
+            List<RecentError> lastErrors,
+            MemoryStatus memory) {
+        this(
+                identity,
+                groups,
+                led,
+                stopped,
+                connectedPeers,
+                mailboxDepth,
+                logQueueDepth,
+                oldestUnsynced,
+                disk,
+                diskFault,
+                lastErrors,
+                memory,
+                List.of());
     }
 
     /** Creates a status with an empty memory budget. */
@@ -103,6 +137,7 @@ public record HostStatus(
             led += role == Role.LEADER ? 1 : 0;
             stopped += role == Role.HALTED ? 1 : 0;
         }
+        List<String> atLogLimit = insight.groupsAtLogLimit();
         return new HostStatus(
                 identity,
                 groups.size(),
@@ -112,18 +147,19 @@ public record HostStatus(
                 insight.mailboxDepth(),
                 insight.logQueueDepth(),
                 insight.oldestUnsynced(),
-                diskOf(insight),
+                diskOf(insight, atLogLimit),
                 insight.diskFault(),
                 insight.lastErrors(),
-                MemoryStatus.of(memory, QuotaStatus.fullest(groups)));
+                MemoryStatus.of(memory, QuotaStatus.fullest(groups)),
+                atLogLimit);
     }
 
-    private static Disk diskOf(HostInspector insight) {
+    private static Disk diskOf(HostInspector insight, List<String> atLogLimit) {
         LogRoom room = insight.logRoom();
         return insight.diskFailed()
                 ? Disk.FAILED
                 : room == LogRoom.DISK_FULL
                         ? Disk.FULL
-                        : room == LogRoom.AT_BOUND ? Disk.AT_BOUND : Disk.WRITABLE;
+                        : atLogLimit.isEmpty() ? Disk.WRITABLE : Disk.AT_BOUND;
     }
 }

@@ -89,6 +89,11 @@ public final class HostInspector {
         return logEvents.logRoom();
     }
 
+    /** Returns the names of the open groups for which the log has no room, the largest first. */
+    public List<String> groupsAtLogLimit() {
+        return logEvents.atLogLimit(groups());
+    }
+
     /** Returns the fault if the disk has failed or is full, otherwise null. */
     public @Nullable Fault diskFault() {
         Fault broken = writer.failure();

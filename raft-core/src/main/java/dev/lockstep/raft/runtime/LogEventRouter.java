@@ -11,10 +11,13 @@ import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Prefetcher;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
+import dev.lockstep.raft.runtime.replica.GroupHandle;
+import dev.lockstep.raft.spi.FairShare;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.RaftListener;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,6 +50,25 @@ final class LogEventRouter implements GroupCommitWriter.Listener {
 
     LogRoom logRoom() {
         return space;
+    }
+
+    /**
+     * Returns the names of the groups for which the log has no room, the largest first. Asks the
+     * store, because a sleeping replica does not follow its share.
+     */
+    List<String> atLogLimit(List<GroupHandle> open) {
+        long limit = store.limitBytes();
+        long used = store.usedBytes();
+        // Without shares, a full log stops every group. With them, half of it stops none.
+        if (limit == 0 ? space != LogRoom.AT_BOUND : used < limit / 2) {
+            return List.of();
+        }
+        return open.stream()
+                .map(each -> Map.entry(each.group().name(), store.usedBytes(each.group())))
+                .filter(held -> !FairShare.STORED.allows(held.getValue(), 1, limit - used))
+                .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     /** Returns the fault if the disk is full, otherwise null. */

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param boot the number of times that its directory has been started
  * @param live whether the liveness check passes
  * @param ready whether all of its groups are ready
- * @param problems why it is not live or not ready
+ * @param problems why it is not live or not ready, and which groups have used their share of its
+ *     log
  * @param draining whether it is drained or being drained
  * @param disk {@code WRITABLE}, {@code AT_BOUND}, {@code FULL} or {@code FAILED}
  * @param groups the number of open groups

@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param descriptors null if the platform does not count them
  * @param certificates those in use, which may differ from the files
  * @param directories those that hold data or scheduled backups; null before version 0.4
+ * @param groupsAtLogLimit up to 50 groups that have used their share of the log, the largest first;
+ *     null before version 0.4
  */
 public record NodeFacts(
         long receivedMillis,
@@ -29,7 +31,8 @@ public record NodeFacts(
         List<Certificate> certificates,
         OptionsInfo options,
         BackupSchedule backup,
-        @Nullable List<Directory> directories) {
+        @Nullable List<Directory> directories,
+        @Nullable List<String> groupsAtLogLimit) {
     /** The route that serves the facts. */
     public static final String PATH = "/v1/peer/facts";
 

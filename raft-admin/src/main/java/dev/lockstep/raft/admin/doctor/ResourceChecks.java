@@ -80,6 +80,10 @@ final class ResourceChecks {
     }
 
     static void disk(String node, NodeFacts facts, Findings out) {
+        List<String> atLimit = facts.groupsAtLogLimit();
+        if (atLimit != null && !atLimit.isEmpty()) {
+            out.warn(node, LogLimit.problem(atLimit), LogLimit.REMEDY);
+        }
         if (facts.volumes().isEmpty()) {
             out.notChecked(
                     node,

@@ -3,6 +3,7 @@ package dev.lockstep.raft.admin.local;
 import dev.lockstep.raft.admin.cluster.PeerClient;
 import dev.lockstep.raft.admin.doctor.NodeFacts;
 import dev.lockstep.raft.backup.ScheduledBackups;
+import dev.lockstep.raft.node.HostStatus;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.FileDescriptors;
 import dev.lockstep.raft.spi.LogStore;
@@ -113,11 +114,12 @@ public final class FactsCollector implements AutoCloseable {
 
     private NodeFacts facts(long receivedMillis, Disks disks, List<NodeFacts.Directory> backups) {
         OptionalLong limit = FileDescriptors.processLimit();
+        HostStatus status = host.status();
         return new NodeFacts(
                 receivedMillis,
                 System.currentTimeMillis(),
                 recorder.syncs(),
-                host.status().oldestUnsynced().toMillis(),
+                status.oldestUnsynced().toMillis(),
                 disks.volumes(),
                 disks.error(),
                 limit.isPresent()
@@ -126,7 +128,8 @@ public final class FactsCollector implements AutoCloseable {
                 certificates(),
                 OptionsReport.of(host),
                 BackupReporter.report(host),
-                Stream.concat(disks.directories().stream(), backups.stream()).toList());
+                Stream.concat(disks.directories().stream(), backups.stream()).toList(),
+                status.groupsAtLogLimit().stream().limit(NodeReporter.MAX_LISTED).toList());
     }
 
     private Disks disks() {

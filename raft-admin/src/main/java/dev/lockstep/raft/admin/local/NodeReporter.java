@@ -6,6 +6,7 @@ import dev.lockstep.raft.admin.api.NodeInfo;
 import dev.lockstep.raft.admin.api.TransferInfo;
 import dev.lockstep.raft.admin.cluster.NodeReport;
 import dev.lockstep.raft.admin.cluster.ReplicaState;
+import dev.lockstep.raft.admin.doctor.LogLimit;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
@@ -40,7 +41,7 @@ import java.util.stream.Stream;
 
 /** Builds this node's report. It sends no Raft message, so quiescent groups stay quiescent. */
 public final class NodeReporter {
-    private static final int MAX_LISTED = 50;
+    static final int MAX_LISTED = 50;
     private static final long REPORT_TIMEOUT_MILLIS = 1000;
     private static final long MAX_UNAPPLIED = 10_000;
     private static final long RESPONSIVE_SILENCE_NANOS = Duration.ofMillis(500).toNanos();
@@ -212,9 +213,7 @@ public final class NodeReporter {
                 identity.boot(),
                 health.isLive(),
                 health.isReady(),
-                Stream.concat(health.notLive().stream(), health.notReady().stream())
-                        .distinct()
-                        .toList(),
+                problems(status, health),
                 host.isDraining(),
                 status.disk().name(),
                 status.groups(),
@@ -229,6 +228,16 @@ public final class NodeReporter {
                 Descriptions.memory(status.memory()),
                 health.pending().stream().limit(MAX_LISTED).toList(),
                 RaftHost.libraryVersion());
+    }
+
+    private static List<String> problems(HostStatus status, HostHealth health) {
+        List<String> problems = new ArrayList<>(health.notLive());
+        if (!status.groupsAtLogLimit().isEmpty()) {
+            problems.add(
+                    LogLimit.problem(status.groupsAtLogLimit()) + ". Remedy: " + LogLimit.REMEDY);
+        }
+        problems.addAll(health.notReady());
+        return problems.stream().distinct().toList();
     }
 
     /** Lists each active code once, because thousands of groups may have the same fault. */

@@ -37,6 +37,7 @@ class ChecksTest {
         Descriptors descriptors = new Descriptors(100, 1000);
         List<Certificate> certificates = List.of();
         List<Directory> directories = List.of(new Directory("/data", "rwx------"));
+        List<String> atLogLimit; // null from an older version
         String timeout = "1s";
         Map<String, Map<String, String>> groups = Map.of();
         Map<String, String> changed = Map.of();
@@ -59,7 +60,8 @@ class ChecksTest {
                             certificates,
                             options,
                             backup,
-                            directories),
+                            directories,
+                            atLogLimit),
                     NOW,
                     NOW + requestMillis + responseMillis);
         }
@@ -92,6 +94,14 @@ class ChecksTest {
         passes("sync");
         n2.groups = Map.of("fast", Map.of("election-timeout", "300ms"));
         warns("sync", "timeout is 300 ms");
+    }
+
+    @Test
+    void diskWarnsOfGroupsAtTheirShareOfTheLog() {
+        n2.atLogLimit = List.of();
+        passes("disk");
+        n2.atLogLimit = List.of("orders");
+        warns("disk", "group orders has used its share of the log");
     }
 
     @Test

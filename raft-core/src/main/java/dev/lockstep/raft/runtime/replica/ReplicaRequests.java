@@ -229,6 +229,7 @@ final class ReplicaRequests {
             if (reason == Effect.Refused.Reason.NO_LEADER) {
                 retryLater(); // other rejections must not delay the next proposal
             }
+            proposals.logShareUsed(core.isLogShareUsed());
             proposals.refused(reason, handle.clock().nanoTime());
         } else {
             ReplyCompletion completion = replies.to(origin, effect.ticket().id());

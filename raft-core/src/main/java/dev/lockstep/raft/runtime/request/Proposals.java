@@ -94,6 +94,9 @@ public final class Proposals {
     /** Whether a proposal has returned to {@link #waiting} since the last offer. */
     private boolean requeued;
 
+    /** Whether the group had used its share of this host's log at the core's last refusal. */
+    private boolean isLogShareUsed;
+
     /** Whether the waiting proposals follow the last offered one if the core forwards it. */
     private boolean forwardsAll;
 
@@ -461,7 +464,9 @@ public final class Proposals {
     private void refuse(Proposal proposal, Effect.Refused.Reason reason, long nowNanos) {
         switch (reason) {
             case NO_LEADER -> waitAgain(proposal);
-            case OVERLOADED -> rejectOrPostpone(proposal, overloaded(), nowNanos);
+            case OVERLOADED ->
+                    rejectOrPostpone(
+                            proposal, isLogShareUsed ? outOfLogShare() : overloaded(), nowNanos);
             case DISK_FULL -> rejectOrPostpone(proposal, diskFull(), nowNanos);
         }
     }
@@ -476,6 +481,22 @@ public final class Proposals {
 
     public Overloaded overloaded() {
         return overloaded(Duration.ZERO);
+    }
+
+    /** Sets whether the refusals that follow are due to the group's share of this host's log. */
+    public void logShareUsed(boolean isUsed) {
+        isLogShareUsed = isUsed;
+    }
+
+    private Overloaded outOfLogShare() {
+        Duration retryAfter = retryHint.get();
+        return new Overloaded(
+                "the group has used its share of the leader's log, and takes no writes until a"
+                        + " snapshot frees space. If this lasts, run 'lockstep resources', and fix the"
+                        + " snapshots of the group that holds most of log-disk, or raise storage.log-bytes"
+                        + " and restart; nothing was done, try again after "
+                        + retryAfter,
+                retryAfter);
     }
 
     /** Returns the rejection of a leader whose host has no memory for another entry. */
@@ -497,8 +518,8 @@ public final class Proposals {
         Duration retryAfter = own.compareTo(leadersHint) < 0 ? leadersHint : own;
         return new Overloaded(
                 "the leader has too many uncommitted or unapplied entries, its memory budget"
-                        + " (memoryBytes) is short, or its log is at its size limit and waiting for snapshots; nothing was done, "
-                        + "try again after "
+                        + " (memoryBytes) is short, or the group has used its share of the leader's log"
+                        + " ('lockstep resources' shows the last two); nothing was done, try again after "
                         + retryAfter,
                 retryAfter);
     }

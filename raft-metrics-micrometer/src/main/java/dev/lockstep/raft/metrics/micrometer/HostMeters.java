@@ -65,6 +65,11 @@ final class HostMeters {
                 HostStatus::stopped);
         of(
                 host,
+                "lockstep.groups.at.log.limit",
+                "Groups that take no entries because they have used their share of the log",
+                status -> status.groupsAtLogLimit().size());
+        of(
+                host,
                 "lockstep.peers.connected",
                 "Connected peers",
                 status -> status.connectedPeers().size());

@@ -206,6 +206,7 @@ class MicrometerMetricsTest {
         assertThat(gauge(here, "lockstep.groups.led")).isEqualTo(1);
         assertThat(gauge(here, "lockstep.peers.connected")).isEqualTo(2);
         assertThat(gauge(here, "lockstep.disk.writable")).isEqualTo(1);
+        assertThat(gauge(here, "lockstep.groups.at.log.limit")).isZero();
         assertThat(gauge(here, "lockstep.live")).isEqualTo(1);
         await().until(
                         () ->

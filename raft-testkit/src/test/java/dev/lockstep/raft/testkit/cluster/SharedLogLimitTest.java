@@ -3,10 +3,12 @@ package dev.lockstep.raft.testkit.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.node.HostStatus;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Command;
@@ -200,7 +202,12 @@ class SharedLogLimitTest {
         long done = flood("busy", 8 << 10, 1);
         RaftGroup busy = hosts[0].group("busy");
         Throwable refusal = await(busy.propose(Payload.EMPTY).handle((r, e) -> e));
-        assertThat(refusal).isInstanceOf(Overloaded.class);
+        assertThat(refusal)
+                .isInstanceOf(Overloaded.class)
+                .hasMessageStartingWith("the group has used its share")
+                .hasMessageContaining("lockstep resources");
+        assertOnlyBusyIsAtTheLimit(0);
+        assertThat(hosts[1].status().disk()).isEqualTo(HostStatus.Disk.WRITABLE);
         assertQuietGroupIsServed();
 
         broken.clear();
@@ -209,6 +216,26 @@ class SharedLogLimitTest {
             pass(1000);
         }
         assertThat(await(busy.propose(Payload.EMPTY)).asLong()).isEqualTo(done + 1);
+        assertThat(hosts[0].status().disk()).isEqualTo(HostStatus.Disk.WRITABLE);
+    }
+
+    @Test
+    void followersThatStopAGroupAtTheirShareReportIt() {
+        broken.addAll(List.of(1, 2));
+        RaftGroup busy = hosts[0].group("busy");
+        Throwable failure = null;
+        for (int i = 0; i < 400 && failure == null; i++, pass(20)) {
+            failure = await(busy.propose(Payload.wrap(new byte[8 << 10])).handle((r, e) -> e));
+        }
+        assertThat(failure).isInstanceOf(OutcomeUnknown.class);
+        assertOnlyBusyIsAtTheLimit(1);
+        assertOnlyBusyIsAtTheLimit(2);
+    }
+
+    private void assertOnlyBusyIsAtTheLimit(int host) {
+        assertThat(hosts[host].status().groupsAtLogLimit()).containsExactly("busy");
+        assertThat(hosts[host].status().disk()).isEqualTo(HostStatus.Disk.AT_BOUND);
+        assertThat(hosts[host].health().notReady()).isEmpty();
     }
 
     @Test
