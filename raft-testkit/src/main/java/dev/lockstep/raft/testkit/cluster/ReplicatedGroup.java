@@ -229,8 +229,9 @@ public final class ReplicatedGroup<M extends StateMachine> {
         }
         for (Replica<M> replica : replicas.values()) {
             GroupStatus status = replica.group.status();
-            if (status.applied() > 0
-                    && (status.role() == Role.LEADER || status.role() == Role.FOLLOWER)) {
+            // A leader's status may not yet show the entries whose results the test has seen.
+            if (status.role() == Role.LEADER
+                    || (status.role() == Role.FOLLOWER && status.applied() > 0)) {
                 CompletableFuture<?> unusedRequest = replica.group.snapshot();
                 boolean unusedInTime =
                         environment.waitUntil(
