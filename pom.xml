@@ -28,19 +28,20 @@
     </developers>
 
     <modules>
+        <!-- Of the modules that are ready, the first starts first. Those that many others wait for come early. -->
         <module>bom</module>
         <module>raft-core</module>
         <module>raft-storage</module>
-        <module>raft-storage-tools</module>
-        <module>raft-cli</module>
         <module>raft-transport-netty</module>
+        <module>raft-storage-tools</module>
+        <module>raft-testkit</module>
         <module>raft-client</module>
+        <module>raft-metrics-micrometer</module>
+        <module>raft-coordination</module>
+        <module>raft-jackson</module>
         <module>raft-admin</module>
         <module>raft-config</module>
-        <module>raft-metrics-micrometer</module>
-        <module>raft-testkit</module>
-        <module>raft-jackson</module>
-        <module>raft-coordination</module>
+        <module>raft-cli</module>
         <module>raft-spring-boot-starter</module>
         <module>examples</module>
         <module>raft-harness</module>

@@ -19,8 +19,8 @@
         <lockstep.second-release>4209f61bc6ca237453455b79a8e082df764d04f2</lockstep.second-release>
         <!-- The latest release. The harness also upgrades from it. -->
         <lockstep.released>bdf820fb35c6898de11dfbafb7d292e2e34d5271</lockstep.released>
-        <!-- The tests share one build of each release. -->
-        <lockstep.forks>1</lockstep.forks>
+        <!-- Whole clusters of processes, which have deadlines to keep. -->
+        <lockstep.forks>2</lockstep.forks>
         <!-- Test dependencies only: japicmp's own libraries need not converge. -->
         <enforcer.skip>true</enforcer.skip>
     </properties>

@@ -1,8 +1,10 @@
 package dev.lockstep.compatibility;
 
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -35,16 +37,24 @@ enum Release {
         return build().resolve("source");
     }
 
-    private Path build() throws IOException, InterruptedException {
+    /** The test JVMs share one build of each release, so they take turns. */
+    private synchronized Path build() throws IOException, InterruptedException {
         String commit = System.getProperty(property);
         Path directory = Path.of("target", commit).toAbsolutePath();
-        Program.run(
-                List.of(
-                        "./build-release",
-                        commit,
-                        directory.toString(),
-                        Path.of(System.getProperty("maven.home"), "bin", "mvn").toString(),
-                        "-Dmaven.repo.local=" + System.getProperty("maven.repo.local")));
+        try (FileChannel turn =
+                FileChannel.open(
+                        Path.of("target", commit + ".lock"),
+                        StandardOpenOption.CREATE,
+                        StandardOpenOption.WRITE)) {
+            var unused = turn.lock();
+            Program.run(
+                    List.of(
+                            "./build-release",
+                            commit,
+                            directory.toString(),
+                            Path.of(System.getProperty("maven.home"), "bin", "mvn").toString(),
+                            "-Dmaven.repo.local=" + System.getProperty("maven.repo.local")));
+        }
         return directory;
     }
 }
