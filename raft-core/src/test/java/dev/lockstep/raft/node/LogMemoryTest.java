@@ -181,6 +181,30 @@ class LogMemoryTest {
     }
 
     @Test
+    void pageShrinksIfOthersTakeTheMemoryWhileItIsRead() throws Exception {
+        RaftGroup before = cluster.startAlone("n1").open("sum", new Counter());
+        for (int i = 0; i < 20; i++) {
+            get(before.propose(Payload.wrap(new byte[10_000])));
+        }
+        cluster.stop("n1");
+        RaftHost host = cluster.startAlone("n1");
+        MemoryBudget budget = host.memory();
+        cluster.disk("n1").beforeRead =
+                maxBytes -> {
+                    if (maxBytes != BUDGET_BYTES / 32) {
+                        return; // not a full page of the replay
+                    }
+                    // The one large loan, and then all that is free.
+                    assertThat(budget.account(MemoryUse.APPLY).tryCharge(BUDGET_BYTES)).isTrue();
+                    budget.account(MemoryUse.APPLY).charge(budget.freeBytes(MemoryUse.APPLY));
+                };
+        Counter machine = new Counter();
+        get(host.open("sum", machine).awaitReady());
+        assertThat(machine.applied).hasValue(20);
+        assertThat(budget.usedBytes(MemoryUse.APPLY)).isGreaterThan(BUDGET_BYTES);
+    }
+
+    @Test
     void smallCommandsReplayAndApplyWhileStuckStateMachinesHoldAllApplyMemory() throws Exception {
         Payload ordinary = Payload.wrap(new byte[10_000]);
         RaftHost first = cluster.startAlone("n1");

@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** A disk in memory that outlives the hosts which open it, for tests of the runtime. */
@@ -61,6 +62,9 @@ final class MemoryStorage implements Storage {
 
     /** Opening a replica waits for it. */
     volatile CountDownLatch mayOpen = new CountDownLatch(0);
+
+    /** Runs before each read of entries, with its size limit. */
+    volatile IntConsumer beforeRead = maxBytes -> {};
 
     private static final class Kept {
         final ReplicaId id;
@@ -154,6 +158,7 @@ final class MemoryStorage implements Storage {
 
             @Override
             public List<Entry> read(GroupId group, long from, int maxBytes) {
+                beforeRead.accept(maxBytes);
                 return readFrom(group, from, maxBytes);
             }
 

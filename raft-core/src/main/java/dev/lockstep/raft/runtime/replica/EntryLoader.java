@@ -23,7 +23,8 @@ import org.slf4j.Logger;
 
 /**
  * Reads entries that are no longer cached from the log store, on the read loop. A page shrinks when
- * memory is short, and one that the budget refuses is dropped and read again once it fits.
+ * memory is short, and one that the budget refuses is dropped and read again: at once if it can
+ * shrink, otherwise when it fits.
  */
 final class EntryLoader {
     private static final Logger LOG = Loggers.of(EntryLoader.class);
@@ -91,9 +92,15 @@ final class EntryLoader {
             if (bytes > page.bytes()) {
                 page.set(0);
                 if (!page.tryCharge(bytes)) {
-                    page.chargeWhenFree(
-                            bytes,
-                            () -> readLoop.execute(() -> read(effect, termThen, page, maxBytes)));
+                    // Others took the memory during the read, and may keep it.
+                    int smaller = Math.min(maxBytes, pageBytes(effect));
+                    Runnable again =
+                            () -> readLoop.execute(() -> read(effect, termThen, page, smaller));
+                    if (entries.size() > 1 && smaller < maxBytes) {
+                        again.run();
+                    } else {
+                        page.chargeWhenFree(bytes, again);
+                    }
                     return;
                 }
             }
