@@ -2,6 +2,7 @@ package dev.lockstep.raft.client;
 
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.runtime.request.CommandSizeLimit;
 import dev.lockstep.raft.spi.FileDescriptors;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsOptions;
@@ -81,6 +82,7 @@ public final class ClientServer implements AutoCloseable {
         private int maxRequestBytes = 4 << 20;
         private Duration handshakeTimeout = Duration.ofSeconds(10);
         private BooleanSupplier hasSpareDescriptor = FileDescriptors::admitConnection;
+        private long heapBytes = Runtime.getRuntime().maxMemory();
 
         private Builder() {}
 
@@ -204,7 +206,8 @@ public final class ClientServer implements AutoCloseable {
 
         /**
          * Limits the size of one command or query, up to 64 MiB. The group's {@code
-         * maxPayloadBytes} also applies. Default: 4 MiB.
+         * maxPayloadBytes} also applies, and a request above 1 MiB must fit in an eighth of this
+         * host's heap. Default: 4 MiB.
          */
         public Builder maxRequestBytes(int limit) {
             if (limit > MAX_REQUEST_BYTES) {
@@ -225,6 +228,21 @@ public final class ClientServer implements AutoCloseable {
         Builder hasSpareDescriptor(BooleanSupplier check) {
             hasSpareDescriptor = check;
             return this;
+        }
+
+        /** Replaces the size of the process's heap, which a test cannot change. */
+        Builder heapBytes(long bytes) {
+            heapBytes = bytes;
+            return this;
+        }
+
+        /** Clients learn this limit in the handshake, and never send a larger request. */
+        private int requestLimitBytes() {
+            long loadable =
+                    Math.max(
+                            CommandSizeLimit.forHeap(heapBytes),
+                            CommandSizeLimit.ALWAYS_ALLOWED_BYTES);
+            return (int) Math.min(maxRequestBytes, loadable);
         }
 
         /**
@@ -258,7 +276,7 @@ public final class ClientServer implements AutoCloseable {
                                     maxSubscriptionsPerClient,
                                     maxSessionsPerClient,
                                     maxBytesPerClient,
-                                    maxRequestBytes,
+                                    requestLimitBytes(),
                                     handshakeTimeout),
                             hasSpareDescriptor);
             try {
@@ -270,6 +288,15 @@ public final class ClientServer implements AutoCloseable {
                         host.identity().node(),
                         address,
                         tls == null ? "plaintext" : "TLS");
+                if (requestLimitBytes() < maxRequestBytes) {
+                    ServerRuntime.LOG.warn(
+                            "{}: requests above {} bytes are refused although maxRequestBytes is {},"
+                                    + " because the heap is too small for them. Give this host a"
+                                    + " heap of eight times maxRequestBytes, or lower that setting",
+                            host.identity().node(),
+                            requestLimitBytes(),
+                            maxRequestBytes);
+                }
                 ClientPortTls keys = security.tls();
                 return new ClientServer(
                         runtime, address, keys == null ? () -> {} : ClientPorts.add(host, keys));

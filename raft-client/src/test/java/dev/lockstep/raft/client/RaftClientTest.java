@@ -111,6 +111,18 @@ class RaftClientTest {
     }
 
     @Test
+    void requestThatTheHostsHeapCannotHoldIsRefusedBeforeItIsSent() throws Exception {
+        String seed = start(ClientServer.builder().maxRequestBytes(48 << 20).heapBytes(16 << 20));
+        GroupClient group = cluster.remote(seeded(seed));
+        Payload large = Payload.wrap(new byte[(2 << 20) + 1]);
+        for (var call : List.of(group.propose(large), group.read(large))) {
+            assertThat(reason(call)).isEqualTo(NotDone.Reason.TOO_LARGE);
+            assertThat(failure(call)).hasMessageContaining("the host's limit of 2097152 bytes");
+        }
+        assertThat(group.propose(X).get().asLong()).isEqualTo(1);
+    }
+
+    @Test
     void sessionThatWasClosedThroughAnotherHostStopsCounting() throws Exception {
         String seed = start(ClientServer.builder().maxSessionsPerClient(2));
         GroupClient group = cluster.remote(seeded(seed));

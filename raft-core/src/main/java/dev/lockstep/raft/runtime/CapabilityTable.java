@@ -5,7 +5,7 @@ import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.ReplicaId;
-import dev.lockstep.raft.runtime.apply.CommandSizeLimit;
+import dev.lockstep.raft.runtime.request.CommandSizeLimit;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;

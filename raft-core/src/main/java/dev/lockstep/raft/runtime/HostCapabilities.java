@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime;
 
-import dev.lockstep.raft.runtime.apply.CommandSizeLimit;
+import dev.lockstep.raft.runtime.request.CommandSizeLimit;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;

@@ -184,7 +184,8 @@ final class GroupCalls implements Router.Listener {
                                     + call.request.dataBytes()
                                     + " bytes exceeds the host's limit of "
                                     + target.maxRequestBytes()
-                                    + " bytes (maxRequestBytes)"));
+                                    + " bytes (maxRequestBytes), which is at most an eighth of its"
+                                    + " heap. Split the payload, or raise that limit"));
         } else if (call.isTooLateToRetry(client.settings().timeout(), System::nanoTime)) {
             fail(call, Objects.requireNonNull(call.lastFailure));
         } else if (call.request instanceof Request.Propose command && command.isUrgent()) {

@@ -9,6 +9,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SessionCommand;
+import dev.lockstep.raft.runtime.request.CommandSizeLimit;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.runtime.apply;
+package dev.lockstep.raft.runtime.request;
 
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
