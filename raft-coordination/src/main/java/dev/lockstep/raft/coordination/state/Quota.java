@@ -136,7 +136,7 @@ public final class Quota {
 
     /** Describes a refusal that does not enter the log, and may differ between versions. */
     String explain(QuotaPool pool, long usedBytes, long growthBytes, long quotaBytes) {
-        return QuotaPool.withListing(pool.refusal(usedBytes, growthBytes, quotaBytes))
+        return QuotaPool.forCaller(pool.refusal(usedBytes, growthBytes, quotaBytes))
                 + (pool == QuotaPool.DATA ? ". " + describeData() : "");
     }
 

@@ -48,11 +48,15 @@ public enum QuotaPool {
         return "the coordination group's quota for " + contents;
     }
 
-    /** Adds to a {@link #refusal} the commands that list the contents of its pool. */
-    static String withListing(String refusal) {
+    /**
+     * Rewords a {@link #refusal} for the caller: it names latches, which the replicated text omits,
+     * and adds the commands that list the contents of the pool.
+     */
+    static String forCaller(String refusal) {
         for (QuotaPool pool : values()) {
             if (refusal.startsWith(pool.subject())) {
-                return refusal
+                return refusal.replace(DATA.contents, "maps, atomic longs and latches")
+                                .replace(DATA.remedy, "Delete keys, atomic longs or latches")
                         + ". "
                         + pool.listing
                         + ", and 'lockstep resources' shows who holds it";

@@ -142,7 +142,7 @@ public final class Wire {
                 && ((response.byteAt(1) & 0xff) << 8 | (response.byteAt(2) & 0xff))
                         == response.size() - 3) {
             throw new NotDone(
-                    NotDone.Reason.REFUSED, QuotaPool.withListing(response.from(3).asString()));
+                    NotDone.Reason.REFUSED, QuotaPool.forCaller(response.from(3).asString()));
         }
         if (response.size() == 0 || response.byteAt(0) != 0) {
             throw new NotDone(

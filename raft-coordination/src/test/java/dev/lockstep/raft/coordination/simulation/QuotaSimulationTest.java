@@ -135,7 +135,8 @@ class QuotaSimulationTest {
                             }
                         })
                 .hasCauseInstanceOf(NotDone.class)
-                .hasMessageContaining("quota for maps and atomic longs is 1048576 bytes")
+                .hasMessageContaining("quota for maps, atomic longs and latches is 1048576 bytes")
+                .hasMessageContaining("Delete keys, atomic longs or latches")
                 .hasMessageContaining("smallest memory budget among the members");
         pass(1000);
         assertThat(members.get(N1).quotas().get("data").usedBytes())
