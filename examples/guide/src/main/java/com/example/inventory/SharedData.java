@@ -4,7 +4,10 @@ import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedCountDownLatch;
 import dev.lockstep.raft.coordination.DistributedMap;
 import dev.lockstep.raft.coordination.FencedLock;
+import dev.lockstep.raft.coordination.Inspector;
 import dev.lockstep.raft.coordination.RateLimiter;
+import dev.lockstep.raft.coordination.inspect.LatchInfo;
+import dev.lockstep.raft.coordination.inspect.Page;
 import dev.lockstep.raft.coordination.map.Compare;
 import dev.lockstep.raft.coordination.map.KeyValue;
 import dev.lockstep.raft.coordination.map.Listing;
@@ -16,6 +19,7 @@ import dev.lockstep.raft.node.Subscription;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /** The samples of the map and counter guides. */
@@ -78,6 +82,18 @@ final class SharedData {
         loaded.countDown(); // in each worker
         boolean finished = loaded.await(Duration.ofMinutes(5));
         return finished;
+    }
+
+    static void deleteImports(Coordination coordination, BiConsumer<String, Integer> report) {
+        Inspector inspector = coordination.inspector();
+        // The arguments are a prefix, the name to start after, and a limit of up to 1,000.
+        Page<LatchInfo> first = inspector.latches("import/", "", 100).join();
+        first.items().forEach(latch -> report.accept(latch.name(), latch.count()));
+
+        Page<LatchInfo> deleted;
+        do {
+            deleted = inspector.deleteLatches("import/", "", 1000).join();
+        } while (deleted.more());
     }
 
     static void throttle(Coordination coordination, Runnable sendMail) {
