@@ -25,6 +25,12 @@ final class Paging {
         Page<T> fetch(@Nullable String after, int limit);
     }
 
+    static <T> List<T> all(Output output, Source<T> source) {
+        Paging unlimited = new Paging();
+        unlimited.limit = Integer.MAX_VALUE;
+        return unlimited.fetch(output, source).rows();
+    }
+
     <T> Page<T> fetch(Output output, Source<T> source) {
         if (limit < 1) {
             throw new CommandException(Exit.USAGE, "--limit must be at least 1");

@@ -2,6 +2,7 @@ package dev.lockstep.raft.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
@@ -13,9 +14,11 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.lockstep.raft.admin.AdminServer;
 import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.coordination.CoordinationPolicy;
 import dev.lockstep.raft.coordination.DistributedMap;
 import dev.lockstep.raft.coordination.FencedLock;
 import dev.lockstep.raft.coordination.Lease;
+import dev.lockstep.raft.coordination.inspect.LeaseInfo;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.RaftHost;
@@ -30,6 +33,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -189,6 +193,49 @@ class CoordinationCommandsTest {
         assertThat(coordination.map("services").get("api")).isEmpty();
         assertThat(audit.get(audit.size() - 1))
                 .contains("by token", "\"force\":true", ": 200 ", "\"client\":\"n1\"");
+    }
+
+    @Test
+    void leasesAreRevokedByTheOwnerThatResourcesShows() throws IOException {
+        start("n1");
+        long first = grantTo("greedy");
+        grantTo("greedy");
+        grantTo("greedy");
+        long kept = grantTo("nice");
+        long unowned = coordination.lease(Duration.ofHours(1)).id();
+        String hash = "#370aed697dc503ae"; // no client has told this host the name
+        run("resources").prints("client " + hash);
+        assertThat(run("leases list --owner", hash).out()).hasLineCount(4);
+
+        run("leases revoke --yes").fails(2, "either a LEASE or --owner");
+        run("leases revoke --yes --owner nice " + kept).fails(2, "either a LEASE or --owner");
+        run("leases revoke --yes --owner gredy").fails(3, "no lease of owner 'gredy'");
+        answering("no\n", "leases revoke --owner greedy").fails(3, "3 leases", "not confirmed");
+        run("leases revoke --yes --owner greedy").prints("revoked 3 leases");
+        assertThat(run("leases list --owner greedy").out()).doesNotContain("active");
+
+        InputStream endsALeaseAndConfirms =
+                new ByteArrayInputStream("yes\n".getBytes(UTF_8)) {
+                    @Override
+                    public synchronized int read(byte[] bytes, int offset, int length) {
+                        coordination.inspector().forceRevokeLease(first).join();
+                        return super.read(bytes, offset, length);
+                    }
+                };
+        answering(endsALeaseAndConfirms, "leases revoke --force --owner " + hash)
+                .prints("ended 3 leases");
+        assertThat(coordination.inspector().leases(0, 10).join().items())
+                .extracting(LeaseInfo::id, LeaseInfo::revoked)
+                .containsExactly(tuple(kept, false), tuple(unowned, false));
+    }
+
+    /** Grants a lease of one hour as the client server does for a client with a policy. */
+    private long grantTo(String owner) {
+        byte[] grant =
+                ByteBuffer.allocate(10).put((byte) 1).put((byte) 1).putLong(3_600_000).array();
+        Payload admitted =
+                CoordinationPolicy.builder(owner).use("").build().admit(Payload.wrap(grant));
+        return coordination.group().propose(admitted).join().from(1).asLong();
     }
 
     @Test
@@ -373,8 +420,12 @@ class CoordinationCommandsTest {
     }
 
     private Run answering(String input, String words) {
+        return answering(new ByteArrayInputStream(input.getBytes(UTF_8)), words);
+    }
+
+    private Run answering(InputStream input, String words) {
         InputStream original = System.in;
-        System.setIn(new ByteArrayInputStream(input.getBytes(UTF_8)));
+        System.setIn(input);
         try {
             return run(words);
         } finally {

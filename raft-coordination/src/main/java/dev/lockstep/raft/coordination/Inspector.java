@@ -77,6 +77,18 @@ public final class Inspector {
         return read(InspectionFormat.leases(afterId, limit), InspectionFormat::leasePage);
     }
 
+    /**
+     * Lists the leases that were granted under a {@link CoordinationPolicy}, oldest first. The host
+     * that answers must run 0.4.0 or later.
+     *
+     * @param owner the policy's owner name, or the {@code #hash} that {@code RaftHost.resources()}
+     *     shows in its place
+     * @param afterId the ID to start after; 0 for the first page
+     */
+    public CompletableFuture<Page<LeaseInfo>> leasesOf(String owner, long afterId, int limit) {
+        return read(InspectionFormat.leasesOf(owner, afterId, limit), InspectionFormat::leasePage);
+    }
+
     /** Returns a lease, or nothing if it has ended. */
     public CompletableFuture<Optional<LeaseInfo>> lease(long id) {
         return read(InspectionFormat.lease(id), InspectionFormat::leasePage)
@@ -123,7 +135,7 @@ public final class Inspector {
      */
     public CompletableFuture<Page<LatchInfo>> deleteLatches(
             String prefix, String after, int limit) {
-        return latches(prefix, after, limit)
+        return toDelete("latches", latches(prefix, after, limit))
                 .thenCompose(page -> deleteAll(page, each -> deleteLatch(each.name())));
     }
 
@@ -159,7 +171,7 @@ public final class Inspector {
      */
     public CompletableFuture<Page<AtomicLongInfo>> deleteAtomicLongs(
             String prefix, String after, int limit) {
-        return atomicLongs(prefix, after, limit)
+        return toDelete("atomic longs", atomicLongs(prefix, after, limit))
                 .thenCompose(page -> deleteAll(page, each -> deleteAtomicLong(each.name())));
     }
 
@@ -224,6 +236,23 @@ public final class Inspector {
     private CompletableFuture<Boolean> delete(Payload command, ToLongFunction<Payload> previous) {
         return group.propose(command)
                 .thenApply(response -> previous.applyAsLong(Wire.body(response)) != 0);
+    }
+
+    /** The host sees only a read, so its refusal does not mention the deletion. */
+    private static <T> CompletableFuture<T> toDelete(String kind, CompletableFuture<T> listing) {
+        return listing.exceptionallyCompose(
+                failure ->
+                        CompletableFuture.failedFuture(
+                                RaftException.in(failure) instanceof NotDone refusal
+                                                && refusal.reason() == NotDone.Reason.REFUSED
+                                        ? new NotDone(
+                                                NotDone.Reason.REFUSED,
+                                                "no "
+                                                        + kind
+                                                        + " were deleted. A deletion lists them first, and a client"
+                                                        + " with a policy needs use for the prefix. The listing was refused: "
+                                                        + refusal.getMessage())
+                                        : failure));
     }
 
     private static <T> CompletableFuture<Page<T>> deleteAll(

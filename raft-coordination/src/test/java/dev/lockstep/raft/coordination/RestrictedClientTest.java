@@ -12,6 +12,7 @@ import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.coordination.client.Connection;
 import dev.lockstep.raft.coordination.client.MapScan;
+import dev.lockstep.raft.coordination.inspect.LeaseInfo;
 import dev.lockstep.raft.coordination.map.Compare;
 import dev.lockstep.raft.coordination.map.KeyValue;
 import dev.lockstep.raft.coordination.map.Listing;
@@ -102,6 +103,33 @@ class RestrictedClientTest {
         for (AutoCloseable each : opened) {
             each.close();
         }
+    }
+
+    @Test
+    void refusedDeletionNamesTheDeletionAndTheRightThatItNeeds() {
+        member.atomicLong("other/a").set(1);
+        Inspector orders = connect("orders").inspector();
+        assertDenied(() -> orders.deleteLatches("other/", "", 10).join());
+        assertThatThrownBy(() -> orders.deleteAtomicLongs("other/", "", 10).join())
+                .hasMessageContainingAll("no atomic longs were deleted", "needs use", "'other/'");
+        assertThat(member.atomicLong("other/a").get()).isEqualTo(1);
+    }
+
+    @Test
+    void leasesAreListedByOwnerForClientsThatMayInspect() {
+        Coordination orders = connect("orders");
+        long first = orders.lease(TTL).id();
+        connect("inspector").lease(TTL);
+        long second = orders.lease(TTL).id();
+        Inspector operator = connect("operator").inspector();
+
+        var page = operator.leasesOf("orders", 0, 1).join();
+        assertThat(page.items()).extracting(LeaseInfo::id).containsExactly(first);
+        assertThat(page.more()).isTrue();
+        page = operator.leasesOf("orders", first, 1).join();
+        assertThat(page.items()).extracting(LeaseInfo::id).containsExactly(second);
+        assertThat(page.more()).isFalse();
+        assertDenied(() -> orders.inspector().leasesOf("b", 0, 1).join());
     }
 
     @Test

@@ -68,6 +68,7 @@ public final class AdminApi implements AutoCloseable {
                     "/v1/coordination",
                     "/v1/locks",
                     "/v1/leases",
+                    "/v1/leases/owned",
                     "/v1/latches",
                     "/v1/maps");
 
@@ -166,6 +167,8 @@ public final class AdminApi implements AutoCloseable {
                                                 host.resources()));
                         case "/v1/locks" -> coordination.locks(query);
                         case "/v1/leases" -> coordination.leases(query);
+                        // Not a parameter of /v1/leases: older hosts would ignore it and list all.
+                        case "/v1/leases/owned" -> coordination.ownedLeases(query);
                         case "/v1/latches" -> coordination.latches(query);
                         case "/v1/maps" -> coordination.maps(query);
                         default -> throw new IllegalArgumentException("not a GET route: " + path);

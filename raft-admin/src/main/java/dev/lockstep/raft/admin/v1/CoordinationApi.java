@@ -60,6 +60,10 @@ final class CoordinationApi implements AutoCloseable {
         return inspect(query.apply("group")).thenCompose(group -> group.leases(query));
     }
 
+    CompletableFuture<?> ownedLeases(Function<String, @Nullable String> query) {
+        return inspect(query.apply("group")).thenCompose(group -> group.ownedLeases(query));
+    }
+
     CompletableFuture<?> maps(Function<String, @Nullable String> query) {
         return inspect(query.apply("group")).thenCompose(group -> group.maps(query));
     }

@@ -121,9 +121,20 @@ final class GroupInspection {
             return lease(Parameters.decimal("id", id))
                     .thenApply(lease -> new LeasePage(group, List.of(lease), null));
         }
+        return leasePage(query, inspector::leases);
+    }
+
+    CompletableFuture<LeasePage> ownedLeases(Function<String, @Nullable String> query) {
+        String owner = Parameters.required("owner", query.apply("owner"));
+        return leasePage(query, (afterId, limit) -> inspector.leasesOf(owner, afterId, limit));
+    }
+
+    private CompletableFuture<LeasePage> leasePage(
+            Function<String, @Nullable String> query,
+            BiFunction<Long, Integer, CompletableFuture<Page<LeaseInfo>>> list) {
         String after = query.apply("after");
         long afterId = after == null ? 0 : Parameters.decimal("after", after);
-        return read(() -> inspector.leases(afterId, Parameters.limit(query.apply("limit"))))
+        return read(() -> list.apply(afterId, Parameters.limit(query.apply("limit"))))
                 .thenApply(
                         page -> {
                             List<LeasePage.Lease> leases =

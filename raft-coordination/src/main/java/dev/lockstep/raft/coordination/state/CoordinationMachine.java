@@ -60,9 +60,10 @@ public final class CoordinationMachine implements PublishingStateMachine, KeepAl
         structures.put(BucketTable.ID, buckets);
         LatchTable latches = new LatchTable(accounts);
         structures.put(LatchTable.ID, latches);
-        structures.put(
-                InspectionFormat.ID, new Inspection(leases, permits, maps, counters, latches));
         LeaseOwners owners = new LeaseOwners(in -> structure(in).decode(in), permits);
+        structures.put(
+                InspectionFormat.ID,
+                new Inspection(leases, owners, permits, maps, counters, latches));
         structures.put(LeaseOwners.ID, owners);
         permits.onSizeChange(owners::charge);
         shares = new QuotaShares(quota, owners, accounts);

@@ -9,6 +9,7 @@ import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.SnapshotSource;
 import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
@@ -22,6 +23,7 @@ final class Inspection implements Structure {
     private static final int PARTICIPANTS_IN_LISTING = 20;
 
     private final LeaseTable leases;
+    private final LeaseOwners owners;
     private final PermitTable permits;
     private final MapTable maps;
     private final CounterTable counters;
@@ -29,11 +31,13 @@ final class Inspection implements Structure {
 
     Inspection(
             LeaseTable leases,
+            LeaseOwners owners,
             PermitTable permits,
             MapTable maps,
             CounterTable counters,
             LatchTable latches) {
         this.leases = leases;
+        this.owners = owners;
         this.permits = permits;
         this.maps = maps;
         this.counters = counters;
@@ -63,6 +67,13 @@ final class Inspection implements Structure {
             case InspectionFormat.LEASES ->
                     leases(leases.view().tailMap(in.readLong(), false), readLimit(in));
             case InspectionFormat.LEASE -> leases(only(leases.view(), in.readLong()), 1);
+            case InspectionFormat.OWNED_LEASES ->
+                    InspectionFormat.page(
+                            owners.leasesOf(in.readUTF(), in.readLong())
+                                    .map(leases.view()::get)
+                                    .iterator(),
+                            readLimit(in),
+                            this::writeLease);
             case InspectionFormat.MAPS ->
                     InspectionFormat.page(
                             maps.sizesAfter(in.readUTF()).iterator(),
@@ -134,10 +145,11 @@ final class Inspection implements Structure {
     }
 
     private Payload leases(Map<Long, LeaseTable.Row> rows, int limit) {
-        return InspectionFormat.page(
-                rows.values().iterator(),
-                limit,
-                (out, row) -> InspectionFormat.writeLease(out, describe(row)));
+        return InspectionFormat.page(rows.values().iterator(), limit, this::writeLease);
+    }
+
+    private void writeLease(DataOutputStream out, LeaseTable.Row row) throws IOException {
+        InspectionFormat.writeLease(out, describe(row));
     }
 
     private LeaseInfo describe(LeaseTable.Row row) {

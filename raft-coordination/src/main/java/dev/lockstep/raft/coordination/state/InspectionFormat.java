@@ -31,6 +31,7 @@ public final class InspectionFormat {
     static final int REVOKE = 6;
     static final int LATCHES = 7;
     static final int ATOMIC_LONGS = 8;
+    static final int OWNED_LEASES = 9;
 
     static final int MAX_LIMIT = 1000;
     private static final int PAGE_BYTES = 256 * 1024;
@@ -56,6 +57,17 @@ public final class InspectionFormat {
                 ID,
                 LEASES,
                 out -> {
+                    out.writeLong(afterId);
+                    out.writeInt(checkLimit(limit));
+                });
+    }
+
+    public static Payload leasesOf(String owner, long afterId, int limit) {
+        return Wire.request(
+                ID,
+                OWNED_LEASES,
+                out -> {
+                    out.writeUTF(Wire.checkName(owner));
                     out.writeLong(afterId);
                     out.writeInt(checkLimit(limit));
                 });

@@ -12,9 +12,11 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,7 +34,7 @@ public final class LeaseOwners implements Structure {
 
     private final Wire.Reader<Operation> commands;
     private final AtomicLong heapBytes = new AtomicLong();
-    private final Map<Long, Long> owners = new TreeMap<>();
+    private final NavigableMap<Long, Long> owners = new TreeMap<>();
     private final PermitTable permits;
 
     /** The bytes of each owner's leases, holders and waiters. Derived, and in no snapshot. */
@@ -51,6 +53,19 @@ public final class LeaseOwners implements Structure {
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java runtime must provide SHA-256", e);
         }
+    }
+
+    /** Returns what reports show for an owner whose name this host does not know. */
+    static String label(long owner) {
+        return "#" + Long.toHexString(owner);
+    }
+
+    /** Returns the later leases of an owner, given by name or by {@link #label}, oldest first. */
+    Stream<Long> leasesOf(String owner, long afterId) {
+        long named = ownerId(owner);
+        return owners.tailMap(afterId, false).entrySet().stream()
+                .filter(each -> each.getValue() == named || label(each.getValue()).equals(owner))
+                .map(Map.Entry::getKey);
     }
 
     /** Encodes a command that has the response of the one that it wraps. */

@@ -81,7 +81,7 @@ public final class QuotaShares {
     }
 
     private String nameOf(long owner) {
-        return names.getOrDefault(owner, "#" + Long.toHexString(owner));
+        return names.getOrDefault(owner, LeaseOwners.label(owner));
     }
 
     /** Reserves a positive growth and returns its release, or throws {@link NotDone}. */

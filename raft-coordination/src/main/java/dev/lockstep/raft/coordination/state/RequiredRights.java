@@ -177,7 +177,8 @@ public final class RequiredRights {
         if (isOneOf(operation, InspectionFormat.LATCHES, InspectionFormat.ATOMIC_LONGS)) {
             return named(false, in);
         }
-        return operation >= InspectionFormat.LOCKS && operation <= InspectionFormat.MAPS
+        return (operation >= InspectionFormat.LOCKS && operation <= InspectionFormat.MAPS)
+                        || operation == InspectionFormat.OWNED_LEASES
                 ? List.of(Right.INSPECTION)
                 : null;
     }

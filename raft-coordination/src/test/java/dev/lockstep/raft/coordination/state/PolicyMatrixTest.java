@@ -231,6 +231,7 @@ class PolicyMatrixTest {
     void queriesNeedTheirRights() {
         query(PermitTable.grants(0), client -> true);
         query(InspectionFormat.atomicLongs("", "p/", 1), client -> client.has("readAll"));
+        query(InspectionFormat.leasesOf("a", 0, 1), client -> client.has("inspect"));
         query(PermitTable.grants(7), Client::leases);
         query(PermitTable.status(LeaseNames.QUEUE + 7), client -> false);
         query(MapFormat.pageQuery("m", "", "p/", 1), client -> client.has("readAll"));
