@@ -143,7 +143,7 @@ class LatestReleaseIT {
         assertThat(newClient.ask("list ")).isEqualTo(names);
     }
 
-    /** This version raises the release's session quota to the fair share: 28 of these results. */
+    /** This version raises the release's session quota to the fair share: 56 of these results. */
     private void assertQuotasHold() throws Exception {
         assertThat(fillUntilRefused("fill-session")).startsWith("SESSION_FULL");
         assertThat(fillUntilRefused("fill-map")).startsWith("REFUSED").contains("quota");
@@ -151,7 +151,7 @@ class LatestReleaseIT {
 
     private String fillUntilRefused(String request) throws Exception {
         String outcome = "done";
-        for (int i = 0; i < 32 && outcome.equals("done"); i++) {
+        for (int i = 0; i < 64 && outcome.equals("done"); i++) {
             outcome = oldClient.ask(request + " more-" + i);
         }
         return outcome;
