@@ -48,6 +48,14 @@
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
+            <artifactId>raft-metrics-micrometer</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>io.micrometer</groupId>
+            <artifactId>micrometer-registry-prometheus</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
             <artifactId>raft-client</artifactId>
         </dependency>
         <dependency>

@@ -21,7 +21,7 @@ record Failover(Launcher launcher, Report report, Duration warmUp) {
     /** Records one sample per kill. After a failure, the remaining kills use a new cluster. */
     void run(Product product, int round, int kills) throws InterruptedException {
         // Aeron refuses to restart until its mark files are 10 s old.
-        boolean restarts = product != Product.AERON;
+        boolean restarts = !product.equals(Product.AERON);
         int remaining = kills;
         while (remaining > 0) {
             try (Cluster cluster = new Cluster()) {

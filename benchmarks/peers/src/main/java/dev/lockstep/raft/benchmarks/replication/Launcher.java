@@ -30,17 +30,20 @@ record Launcher(Path run, Path classPaths, List<String> flags) {
         // A killed process leaves its unpacked native libraries behind.
         all.add("-Djava.io.tmpdir=" + Files.createDirectories(home.resolve(NodeConfig.DATA)));
         String json = new Gson().toJson(config);
-        return new ChildJvm(home, all, classPath(product), Worker.class, product.name(), json);
+        return new ChildJvm(home, all, classPath(product), Worker.class, product.toString(), json);
     }
 
     private String classPath(Product product) throws IOException {
-        if (product == Product.LOCKSTEP) {
+        if (product.equals(Product.LOCKSTEP)) {
             return ChildJvm.ownClassPath();
         }
         Path libraries = classPaths.resolve(product.toString());
         if (!Files.exists(libraries)) {
             throw new IOException(
-                    "the class path of " + product + " is missing; benchmarks/run creates it");
+                    "the class path of "
+                            + product
+                            + " is missing; benchmarks/run creates it for each peer, and for a"
+                            + " commit that is in this repository");
         }
         return String.join(
                 File.pathSeparator,

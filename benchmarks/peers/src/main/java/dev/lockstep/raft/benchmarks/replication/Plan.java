@@ -16,9 +16,11 @@ import picocli.CommandLine.Option;
 
 /** The command-line options that select what to measure, and for how long. */
 final class Plan {
-    @Option(names = "--systems", split = ",", description = "Systems to compare.")
-    List<Product> systems =
-            new ArrayList<>(Stream.of(Product.values()).filter(each -> !each.isRelease()).toList());
+    @Option(
+            names = "--systems",
+            split = ",",
+            description = "Systems to compare, and commit hashes of Lockstep.")
+    List<Product> systems = new ArrayList<>(Product.defaults());
 
     @Option(names = "--suites", split = ",", description = "Groups of measurements.")
     List<Suite> suites = new ArrayList<>(List.of(Suite.values()));
@@ -43,6 +45,19 @@ final class Plan {
             defaultValue = "1000x128",
             description = "IN_FLIGHTxBYTES for sessions, follower, spread and groups.")
     List<Load> busyCells = new ArrayList<>();
+
+    @Option(
+            names = "--start-cells",
+            split = ",",
+            defaultValue = "1x256,40x256",
+            description = "IN_FLIGHTxBYTES for the start suite.")
+    List<Load> startCells = new ArrayList<>();
+
+    @Option(
+            names = "--start-marks",
+            split = ",",
+            description = "Seconds of load after which the start suite reports, ascending.")
+    List<Integer> startMarks = new ArrayList<>(List.of(5, 15, 30, 60));
 
     @Option(
             names = "--groups",
@@ -75,6 +90,10 @@ final class Plan {
                 .anyMatch(value -> value < 1)) {
             return Optional.of(
                     "--groups, --reads, --rates, --rounds and --kills must be at least 1");
+        }
+        if (startMarks.stream().anyMatch(mark -> mark < 1)
+                || !startMarks.equals(startMarks.stream().distinct().sorted().toList())) {
+            return Optional.of("--start-marks must be at least 1, and ascending");
         }
         if (!DoubleStream.of(seconds, warmUpSeconds).allMatch(s -> s >= 0.1 && s <= 3_600)) {
             return Optional.of("--seconds and --warm-up must be from 0.1 to 3600");
@@ -128,7 +147,7 @@ final class Plan {
             case READS -> reads.stream().map(Load::reads);
             case OPEN_LOOP -> rates.stream().map(Load::openLoop);
             case TLS, FIVE_NODES, DELAY -> variantCells.stream();
-            case FLOOR, FAILOVER -> Stream.empty();
+            case FLOOR, START, FAILOVER -> Stream.empty();
         };
     }
 }

@@ -64,6 +64,7 @@ public final class ReplicationBenchmark implements Callable<Integer> {
     public static void main(String[] arguments) {
         CommandLine command = new CommandLine(new ReplicationBenchmark(arguments));
         command.registerConverter(Load.class, ReplicationBenchmark::parseLoad);
+        command.registerConverter(Product.class, ReplicationBenchmark::parseProduct);
         command.setParameterExceptionHandler(
                 (error, unused) -> invalid(error.getMessage() + "\nSee --help for the options."));
         System.exit(command.setCaseInsensitiveEnumValuesAllowed(true).execute(arguments));
@@ -75,6 +76,15 @@ public final class ReplicationBenchmark implements Callable<Integer> {
         } catch (IllegalArgumentException e) {
             throw new CommandLine.TypeConversionException(e.getMessage());
         }
+    }
+
+    private static Product parseProduct(String text) {
+        String expected = "expected one of " + Product.defaults() + " or a commit hash";
+        return Product.named(text)
+                .orElseThrow(
+                        () ->
+                                new CommandLine.TypeConversionException(
+                                        expected + " but was '" + text + "'"));
     }
 
     @Override
@@ -101,6 +111,7 @@ public final class ReplicationBenchmark implements Callable<Integer> {
         System.err.println("Results and logs: " + run);
         runCells(systems, launcher, report);
         for (int round = 1; round <= plan.rounds; round++) {
+            runStarts(round, systems, launcher, report);
             runFailovers(round, systems, launcher, report);
             Collections.rotate(systems, -1);
         }
@@ -163,6 +174,18 @@ public final class ReplicationBenchmark implements Callable<Integer> {
             result.add(systems.stream().skip(first).limit(size).toList());
         }
         return result;
+    }
+
+    private void runStarts(int round, List<Product> order, Launcher launcher, Report report)
+            throws InterruptedException {
+        if (plan.suites.contains(Suite.START)) {
+            ColdStart start = new ColdStart(launcher, report, plan.startMarks);
+            for (Load load : plan.startCells) {
+                for (Product product : order) {
+                    start.run(product, load, round);
+                }
+            }
+        }
     }
 
     private void runFailovers(int round, List<Product> order, Launcher launcher, Report report)

@@ -17,6 +17,7 @@ enum Suite {
     TLS,
     FIVE_NODES,
     DELAY,
+    START,
     FAILOVER;
 
     Topology topology(int groups) {

@@ -62,7 +62,7 @@ public final class Worker {
 
     /** Arguments: the system, and the node's settings as JSON. */
     public static void main(String[] arguments) throws Exception {
-        Product product = Product.valueOf(arguments[0]);
+        Product product = Product.named(arguments[0]).orElseThrow();
         NodeConfig config = new Gson().fromJson(arguments[1], NodeConfig.class);
         RequestLoop.serve(Request.class, () -> new Worker(product, config)::handle);
     }
@@ -146,7 +146,7 @@ public final class Worker {
 
     /** Includes threads that have exited. Returns 0 for etcd, and on a JDK without this counter. */
     private long allocatedBytes() throws JMException {
-        if (product == Product.ETCD) {
+        if (product.equals(Product.ETCD)) {
             return 0;
         }
         try {

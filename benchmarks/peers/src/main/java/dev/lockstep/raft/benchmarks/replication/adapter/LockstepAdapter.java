@@ -1,5 +1,6 @@
 package dev.lockstep.raft.benchmarks.replication.adapter;
 
+import dev.lockstep.raft.metrics.micrometer.MicrometerMetrics;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.Role;
@@ -13,6 +14,8 @@ import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsOptions;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -22,9 +25,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Lockstep with file storage and default options. Uses only the API of the first release. */
+/**
+ * Lockstep with file storage, default options and the metrics of a monitored host. Uses only the
+ * API of the first release.
+ */
 final class LockstepAdapter implements Adapter {
     private static final int SESSIONS = 4;
+    private static final int MAX_TAGGED_GROUPS = 100;
 
     private final List<Counter> counters;
     private final List<RaftGroup> groups = new ArrayList<>();
@@ -34,6 +41,7 @@ final class LockstepAdapter implements Adapter {
 
     LockstepAdapter(NodeConfig config) throws IOException {
         List<String> peers = config.mapNodes(i -> NodeConfig.name(i) + "=" + config.address(i));
+        MicrometerMetrics metrics = metrics(config);
         RaftHost host =
                 RaftHost.builder()
                         .cluster(NodeConfig.CLUSTER)
@@ -41,12 +49,22 @@ final class LockstepAdapter implements Adapter {
                         .peers(peers.toArray(String[]::new))
                         .storage(FileStorage.in(config.directory("log")))
                         .transport(transport(config))
+                        .metrics(metrics)
                         .start();
+        metrics.bind(host);
         counters = Counter.perGroup(config);
         for (Counter counter : counters) {
             groups.add(host.open("counter" + groups.size(), new CounterMachine(counter)));
         }
         group = groups.get(0);
+    }
+
+    /** Like the admin endpoint, uses histograms and keeps the number of series small. */
+    private static MicrometerMetrics metrics(NodeConfig config) {
+        var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        MicrometerMetrics.Builder builder =
+                MicrometerMetrics.builder(registry, NodeConfig.name(config.index())).histograms();
+        return (config.groups() <= MAX_TAGGED_GROUPS ? builder : builder.withoutGroupTag()).build();
     }
 
     private static NettyTransport transport(NodeConfig config) {

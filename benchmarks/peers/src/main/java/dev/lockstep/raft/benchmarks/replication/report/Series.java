@@ -11,11 +11,7 @@ import java.util.stream.Stream;
 /** The samples of one system in one scenario. */
 record Series(String system, List<Sample> samples) {
     static String displayName(String system) {
-        return Stream.of(Product.values())
-                .filter(product -> product.toString().equals(system))
-                .map(Product::displayName)
-                .findFirst()
-                .orElse(system);
+        return Product.named(system).map(Product::displayName).orElse(system);
     }
 
     boolean isComparable() {
@@ -28,8 +24,7 @@ record Series(String system, List<Sample> samples) {
     }
 
     boolean isRelease() {
-        return Stream.of(Product.values())
-                .anyMatch(product -> product.isRelease() && product.toString().equals(system));
+        return Product.named(system).filter(Product::isRelease).isPresent();
     }
 
     /** Returns this throughput divided by another's, in each round that measured both. */
