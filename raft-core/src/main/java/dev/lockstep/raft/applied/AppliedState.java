@@ -6,8 +6,6 @@ import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.model.StateHash;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.util.Collections;
-import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -160,10 +158,5 @@ public final class AppliedState {
             throw new IllegalArgumentException(
                     bytes.remaining() + " unexpected bytes follow the saved sessions");
         }
-    }
-
-    /** Adds the objects that applying a command uses, so that the host can prefetch them. */
-    public void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(set, this, log, sessions);
     }
 }

@@ -14,7 +14,6 @@ import dev.lockstep.raft.core.state.BootstrapState;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.FounderSource;
 import dev.lockstep.raft.core.state.Readiness;
-import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.ReplicaClosed;
 import dev.lockstep.raft.model.Fault;
@@ -28,7 +27,6 @@ import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.SnapshotTransfer;
-import java.util.Collections;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -362,19 +360,6 @@ public final class RaftCore {
                 || roles.current().awaitsDisk();
     }
 
-    /**
-     * Returns the index up to which an {@link AppendAccepted} would emit no effect, or -1. Such a
-     * message may be deferred until just before the next event, which raises the estimates of that
-     * follower's latency, and can postpone the deferral of appends to it.
-     */
-    public long redundantAckIndex() {
-        return roles.current() instanceof Leader leading
-                        && roles.fault() == null
-                        && leading.hasSentEverything()
-                ? state.commits.committed()
-                : -1;
-    }
-
     /** Sets whether drains may defer small appends to followers that no commit needs. */
     public void mayDeferAppends(boolean allowed) {
         state.env.mayDeferAppends(allowed);
@@ -673,17 +658,5 @@ public final class RaftCore {
     public void freeMemory() {
         state.outbox.shrink();
         state.log.evictAll(evictableIndex());
-    }
-
-    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
-    public void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(set, this, roles, messages, storage);
-        state.addWorkingSet(set);
-        roles.current().addWorkingSet(set);
-    }
-
-    /** Reads the short-lived arrays that a typical turn uses, and returns a meaningless sum. */
-    public long prefetch() {
-        return state.log.prefetch() + state.outbox.prefetch();
     }
 }

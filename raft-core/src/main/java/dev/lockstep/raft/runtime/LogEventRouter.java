@@ -8,7 +8,6 @@ import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.logging.LogThrottle;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
-import dev.lockstep.raft.runtime.loop.Prefetcher;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
@@ -104,13 +103,8 @@ final class LogEventRouter implements GroupCommitWriter.Listener {
             CoreLoop loop,
             List<GroupCommitWriter.Job> durable,
             List<GroupCommitWriter.Refused> refused) {
-        for (int i = 0; i < durable.size(); i++) {
-            GroupCommitWriter.Job job = durable.get(i);
+        for (GroupCommitWriter.Job job : durable) {
             try {
-                if (Prefetcher.isDue(durable, i)) {
-                    loop.prefetcher()
-                            .prefetch(durable, i, 3, (each, level) -> each.lane().prefetch(level));
-                }
                 job.lane().durable(job);
             } catch (Throwable e) { // the other groups must still learn of the sync
                 JvmErrors.rethrow(e);

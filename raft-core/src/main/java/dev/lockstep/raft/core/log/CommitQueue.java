@@ -6,9 +6,7 @@ import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.LogPosition;
-import java.util.Collections;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the commit index and dispatches committed entries to the state machine, in log order and
@@ -239,10 +237,5 @@ public final class CommitQueue {
      */
     public boolean hasCommittedIn(long term) {
         return log.termAt(committed) == term;
-    }
-
-    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
-    public void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(set, this, applying);
     }
 }

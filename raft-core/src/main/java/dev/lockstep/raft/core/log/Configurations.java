@@ -7,7 +7,6 @@ import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -157,10 +156,5 @@ public final class Configurations {
     /** Returns the current membership, committed or not. Requires a bootstrap record. */
     public Membership membership() {
         return current().membership();
-    }
-
-    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
-    public void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(set, all, current(), membership());
     }
 }

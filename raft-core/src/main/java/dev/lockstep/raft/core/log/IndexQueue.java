@@ -1,8 +1,5 @@
 package dev.lockstep.raft.core.log;
 
-import java.util.Collections;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A queue of log indexes, each with a number of bytes. It allocates nothing per element, and needs
@@ -95,10 +92,5 @@ public final class IndexQueue {
         System.arraycopy(rest, 0, larger, rest.length - start, start);
         rest = larger;
         start = 0;
-    }
-
-    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
-    public void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(set, this, rest);
     }
 }

@@ -7,7 +7,6 @@ import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.WrittenLog;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -468,15 +467,5 @@ public final class LogView {
             ring[slot(i)] = old[(int) i & (old.length - 1)];
             bytesUpTo[slot(i)] = oldBytes[(int) i & (old.length - 1)];
         }
-    }
-
-    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
-    public void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(set, this, commands, base, runIndex, runTerm, bytesUpTo);
-    }
-
-    /** Reads the array of cached entries, and returns a meaningless value. */
-    public long prefetch() {
-        return ring.length;
     }
 }

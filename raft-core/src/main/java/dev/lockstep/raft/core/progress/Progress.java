@@ -7,9 +7,7 @@ import dev.lockstep.raft.core.state.WriteLatency;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
-import java.util.Collections;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The leader's view of one follower's log and of the messages in flight to it.
@@ -496,11 +494,5 @@ public final class Progress {
         probing = false;
         probeSent = false;
         next = index;
-    }
-
-    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
-    public void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(set, this, replica, replica.incarnation(), retransmission, latency);
-        window.addWorkingSet(set);
     }
 }

@@ -31,7 +31,6 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.StateHash;
-import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -493,10 +492,5 @@ public final class Follower extends RoleState {
     @Override
     public void beforeDrain() {
         appends.acknowledge();
-    }
-
-    @Override
-    public void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(set, this, timer, announcer, appends);
     }
 }

@@ -41,7 +41,6 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.StateHash;
-import java.util.Collections;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -734,23 +733,6 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         state.outbox.send(replica, new TimeoutNow(state.terms.current()));
     }
 
-    @Override
-    public void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(
-                set,
-                this,
-                followers,
-                followers.all(),
-                reconfiguration,
-                reads,
-                readHandler,
-                witnesses,
-                replicator,
-                quiescence);
-        set.add(state.configurations.membership().voters());
-        followers.all().forEach(follower -> follower.addWorkingSet(set));
-    }
-
     void sendDeferredAppends() {
         if (deferralDeadlineNanos() != Environment.NO_DEADLINE) {
             replicator.replicate();
@@ -759,18 +741,5 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
 
     public long deferralDeadlineNanos() {
         return replicator.deferralDeadlineNanos();
-    }
-
-    /** Returns whether only a commit can depend on a follower's next acknowledgement. */
-    public boolean hasSentEverything() {
-        List<Progress> all = followers.all();
-        for (int i = 0; i < all.size(); i++) {
-            Progress follower = all.get(i);
-            if (follower.isProbing()
-                    || (follower.next() <= state.log.lastIndex() && !follower.isDeferred())) {
-                return false;
-            }
-        }
-        return isIdle() && !quiescence.isQuiescent();
     }
 }

@@ -32,8 +32,6 @@ import dev.lockstep.raft.core.state.RoleTransitions;
 import dev.lockstep.raft.core.state.TermState;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.SnapshotMeta;
-import java.util.Collections;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -216,42 +214,5 @@ public final class RaftState {
                 promises,
                 nonMembers,
                 transitions);
-    }
-
-    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
-    public void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(
-                set,
-                this,
-                env,
-                env.self(),
-                env.self().incarnation(),
-                bootstrap,
-                bootstrap.held(),
-                terms,
-                terms.hardState(),
-                outbox,
-                health,
-                health.machine,
-                health.readiness,
-                health.fullDiskLag,
-                health.elections,
-                knownLeader,
-                knownLeader.replica(),
-                configurations,
-                disk,
-                corrupt,
-                compaction,
-                persists,
-                snapshots,
-                notifier,
-                histories);
-        if (!configurations.isEmpty()) {
-            configurations.addWorkingSet(set);
-        }
-        health.disk.addWorkingSet(set);
-        log.addWorkingSet(set);
-        commits.addWorkingSet(set);
-        snapshotTaker.addWorkingSet(set);
     }
 }

@@ -218,9 +218,4 @@ public abstract sealed class RoleState
 
     /** Adds the batched effects of all events since the last drain. */
     public void beforeDrain() {}
-
-    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
-    public void addWorkingSet(List<@Nullable Object> set) {
-        set.add(this);
-    }
 }

@@ -11,9 +11,6 @@ import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.TermState;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.SnapshotMeta;
-import java.util.Collections;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when to take a snapshot (chapter 5), and compacts the log once the snapshot is durable.
@@ -236,10 +233,5 @@ public final class SnapshotTaker {
             cut = needed;
         }
         truncator.compactTo(cut);
-    }
-
-    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
-    public void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(set, this, interval, retention);
     }
 }

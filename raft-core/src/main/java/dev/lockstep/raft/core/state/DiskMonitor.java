@@ -1,8 +1,5 @@
 package dev.lockstep.raft.core.state;
 
-import java.util.Collections;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Times this replica's writes, to detect a disk that is stalled or persistently slow. It judges by
@@ -98,10 +95,5 @@ public final class DiskMonitor {
         return env.now() < reportedUntilNanos
                 ? Math.min(reportedNanos, env.electionTimeoutNanos() * 2 / 5)
                 : 0;
-    }
-
-    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
-    public void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(set, this, stall, latency);
     }
 }

@@ -208,9 +208,4 @@ public final class Outbox {
     public void request(SnapshotTask task) {
         add(new Effect.Snapshots(task));
     }
-
-    /** Reads the array of effects, and returns a meaningless value. */
-    public long prefetch() {
-        return effects == null ? 0 : effects.length;
-    }
 }

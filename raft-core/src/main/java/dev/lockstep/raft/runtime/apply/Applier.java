@@ -12,7 +12,6 @@ import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
-import dev.lockstep.raft.runtime.loop.WorkingSet;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.runtime.request.Proposal;
@@ -26,7 +25,6 @@ import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -104,9 +102,6 @@ public final class Applier {
 
     private long uncommittedResultBytes;
 
-    /** Null until this group has waited for the thread among many others. */
-    private @Nullable WorkingSet workingSet;
-
     /** Receives an applier's outcomes on the apply thread. */
     public interface Listener {
         /** Receives the last index of each batch. */
@@ -117,9 +112,6 @@ public final class Applier {
 
         /** Receives the state hash at each {@code COMPARE_STATE} entry. */
         void hashed(StateHash hash);
-
-        /** Adds the objects that {@link #applied} uses, so that the host can prefetch them. */
-        default void addWorkingSet(List<@Nullable Object> set) {}
     }
 
     /**
@@ -241,25 +233,6 @@ public final class Applier {
             } else {
                 applyMeasured(this);
             }
-        }
-
-        @Override
-        long prefetch(int level) {
-            WorkingSet objects = workingSet;
-            if (objects == null) {
-                objects = new WorkingSet(Applier.this::addWorkingSet);
-                workingSet = objects;
-            }
-            long sum = objects.prefetch(level);
-            if (level == 0) {
-                return sum + waiting.length + entries.size();
-            }
-            Payload command = entries.get(0).payload();
-            if (level == 1) {
-                Proposal proposal = waiting.length == 0 ? null : waiting[0];
-                return sum + command.size() + (proposal == null ? 0 : proposal.prefetch());
-            }
-            return command.size() == 0 ? sum : sum + command.byteAt(0);
         }
 
         @Override
@@ -679,21 +652,5 @@ public final class Applier {
                                         + " has stopped on this replica"));
             }
         }
-    }
-
-    private void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(
-                set,
-                machine,
-                pacer,
-                events,
-                collector,
-                sessionMemory,
-                schedule,
-                load,
-                load.resultSize(),
-                load.cost());
-        state.addWorkingSet(set);
-        listener.addWorkingSet(set);
     }
 }

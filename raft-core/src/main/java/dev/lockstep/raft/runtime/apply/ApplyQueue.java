@@ -2,7 +2,6 @@ package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.runtime.loop.ListEnds;
-import dev.lockstep.raft.runtime.loop.Prefetcher;
 import dev.lockstep.raft.spi.Clock;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -76,11 +75,6 @@ public final class ApplyQueue implements Executor {
     /** A task that is its own queue node. It is enqueued once. */
     abstract static class Task implements Runnable {
         private @Nullable Task next;
-
-        /** Reads what the task uses; see {@link Prefetcher}. */
-        long prefetch(int level) {
-            return 0;
-        }
     }
 
     private static final class PlainTask extends Task {
@@ -298,16 +292,5 @@ public final class ApplyQueue implements Executor {
 
     public ApplyScheduler scheduler() {
         return scheduler;
-    }
-
-    /** Prefetches what {@link #enqueue} uses. */
-    public long prefetchEnds() {
-        return ends.prefetch();
-    }
-
-    /** Prefetches the next task. Without the lock it may see another, which does no harm. */
-    long prefetch(int level) {
-        Task task = ends.first;
-        return task == null ? 0 : task.prefetch(level);
     }
 }

@@ -1,11 +1,6 @@
 package dev.lockstep.raft.runtime.apply;
 
-import dev.lockstep.raft.runtime.loop.Prefetcher;
-import dev.lockstep.raft.runtime.loop.WorkingSet;
 import dev.lockstep.raft.spi.EventLoop;
-import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -27,10 +22,6 @@ public final class ApplyScheduler {
     private final class Worker implements Runnable {
         final EventLoop loop;
         private final AtomicBoolean scheduled = new AtomicBoolean();
-        private final Prefetcher prefetcher = new Prefetcher();
-
-        /** Whether the last run had all its turns, and left queues waiting. */
-        private boolean isBacklogged;
 
         /** The running queue, or null between turns. */
         private volatile @Nullable ApplyQueue running;
@@ -45,24 +36,11 @@ public final class ApplyScheduler {
             }
         }
 
-        private void prefetch() {
-            List<ApplyQueue> upcoming = new ArrayList<>(MAX_TURNS_PER_RUN);
-            Iterator<ApplyQueue> queues = due.iterator();
-            while (upcoming.size() < MAX_TURNS_PER_RUN && queues.hasNext()) {
-                upcoming.add(queues.next());
-            }
-            prefetcher.prefetch(upcoming, 0, WorkingSet.LEVELS, ApplyQueue::prefetch);
-        }
-
         @Override
         public void run() {
             scheduled.set(false);
-            int ran = 0;
             try {
-                if (isBacklogged) {
-                    prefetch();
-                }
-                for (; ran < MAX_TURNS_PER_RUN && worker == this; ran++) {
+                for (int ran = 0; ran < MAX_TURNS_PER_RUN && worker == this; ran++) {
                     ApplyQueue next = due.poll();
                     if (next == null) {
                         break;
@@ -76,9 +54,7 @@ public final class ApplyScheduler {
                 }
             } finally {
                 running = null;
-                boolean hasMore = !due.isEmpty();
-                isBacklogged = hasMore && ran == MAX_TURNS_PER_RUN;
-                if (hasMore) {
+                if (!due.isEmpty()) {
                     worker.schedule();
                 }
             }

@@ -15,7 +15,6 @@ import dev.lockstep.raft.runtime.request.Proposals;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.spi.ResultAccount;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -503,20 +502,5 @@ public final class ProposalGate {
         if (window != null) {
             window.changeTimeout(timeoutNanos);
         }
-    }
-
-    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
-    public void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(
-                set,
-                this,
-                validator,
-                load,
-                load.cost(),
-                load.resultSize(),
-                window,
-                memory,
-                forwards,
-                streams);
     }
 }

@@ -9,7 +9,6 @@ import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.model.WrittenLog;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
-import dev.lockstep.raft.runtime.loop.Prefetcher;
 import dev.lockstep.raft.runtime.monitor.FlightRecorder;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
@@ -19,7 +18,6 @@ import dev.lockstep.raft.spi.ReplicaWrite;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -70,9 +68,6 @@ public final class GroupCommitWriter {
 
     /** Whether the first waiting job does not fit in the reserve. */
     private boolean blockedOnSpace;
-
-    /** Until a job is rejected, the log loop need not read the lanes, which are cold here. */
-    private boolean everRefused;
 
     private boolean pollScheduled;
     private boolean continuationScheduled;
@@ -145,11 +140,6 @@ public final class GroupCommitWriter {
 
         public void acknowledgeRefusal() {
             seenRefusals++;
-        }
-
-        /** Reads what {@link #durable} uses, in three levels; see {@link Prefetcher}. */
-        public long prefetch(int level) {
-            return 0;
         }
 
         /** Handles a write that is durable. */
@@ -384,13 +374,8 @@ public final class GroupCommitWriter {
         long limit = store.bytesPerSync();
         long bytes = 0;
         blockedOnSpace = false;
-        boolean prefetches = waiting.size() >= Prefetcher.MIN_GROUPS;
-        int jobs = 0;
         for (Job job = waiting.peek(); job != null && bytes < limit; job = waiting.peek()) {
-            if (prefetches && jobs++ % Prefetcher.MIN_GROUPS == 0) {
-                prefetchWaiting();
-            }
-            if (!everRefused || job.seenRefusals() == job.lane().refusals) {
+            if (job.seenRefusals() == job.lane().refusals) {
                 try {
                     store.append(job.write());
                     unsynced.add(job);
@@ -405,33 +390,15 @@ public final class GroupCommitWriter {
                         return;
                     }
                     diskFullCause = e;
-                    dropLaterJobs(job.lane());
+                    job.lane().refusals++;
                     refused.add(new Refused(job, taken));
                 } catch (IllegalArgumentException e) { // other groups are unaffected
-                    dropLaterJobs(job.lane());
+                    job.lane().refusals++;
                     listener.invalid(job, invalid(job.write().group(), e));
                 }
             }
             waiting.remove();
         }
-    }
-
-    private void prefetchWaiting() {
-        List<ReplicaWrite> upcoming = new ArrayList<>(Prefetcher.MIN_GROUPS);
-        Iterator<Job> jobs = waiting.iterator();
-        while (upcoming.size() < Prefetcher.MIN_GROUPS && jobs.hasNext()) {
-            upcoming.add(jobs.next().write());
-        }
-        try {
-            store.prefetch(upcoming);
-        } catch (RuntimeException e) { // nothing was written, so the log is unharmed
-            Prefetcher.failed(e);
-        }
-    }
-
-    private void dropLaterJobs(Lane lane) {
-        everRefused = true;
-        lane.refusals++;
     }
 
     private static long bytes(Job job) {

@@ -1,7 +1,6 @@
 package dev.lockstep.raft.runtime.log;
 
 import dev.lockstep.raft.core.event.Effect;
-import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.runtime.loop.ListEnds;
 import dev.lockstep.raft.spi.MemoryBudget;
 import java.util.ArrayDeque;
@@ -170,21 +169,5 @@ public final class SyncGate {
         heldMessages -= held.older == null ? 1 : 1 + held.older.size();
         release(held);
         return held;
-    }
-
-    /** Prefetches one of the three levels down to the oldest held message. */
-    public long prefetch(int level) {
-        if (level == 0) {
-            return ends.prefetch();
-        }
-        Held held = ends.first;
-        if (held == null) {
-            return 0;
-        }
-        Effect.Send send = held.newest;
-        return level == 1
-                ? (send.afterPersist() ? 1 : 0)
-                : send.to().incarnation().getLeastSignificantBits()
-                        + (send.message() instanceof AppendAccepted ? 1 : 0);
     }
 }

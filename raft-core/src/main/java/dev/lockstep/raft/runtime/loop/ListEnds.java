@@ -28,9 +28,4 @@ public final class ListEnds<T> {
         copy.last = last;
         return copy;
     }
-
-    /** Reads this object for a {@link Prefetcher}, without a branch. */
-    public int prefetch() {
-        return appends;
-    }
 }

@@ -11,8 +11,6 @@ import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.request.DrainRate;
 import dev.lockstep.raft.runtime.request.PendingBytes;
 import java.time.Duration;
-import java.util.Collections;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import org.jspecify.annotations.Nullable;
@@ -316,10 +314,5 @@ final class AdmissionControl {
 
     void changeOptions(RaftOptions next) {
         options = next;
-    }
-
-    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
-    void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(set, this, drainRate);
     }
 }

@@ -11,7 +11,6 @@ import dev.lockstep.raft.runtime.loop.ListEnds;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.request.Proposals;
-import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -53,11 +52,6 @@ final class ApplyTracker implements Applier.Listener {
             super(replica.turn());
             this.index = index;
             this.awaited = index <= awaitedIndex;
-        }
-
-        @Override
-        public long prefetch() {
-            return index;
         }
 
         @Override
@@ -197,14 +191,5 @@ final class ApplyTracker implements Applier.Listener {
             }
         }
         return false;
-    }
-
-    long prefetch(int level) {
-        return level == 0 || ends.first == null ? ends.prefetch() : ends.first.waiting.length;
-    }
-
-    @Override
-    public void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(set, this, replica, view, replica.turn());
     }
 }

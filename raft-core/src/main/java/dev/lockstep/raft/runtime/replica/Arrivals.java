@@ -2,7 +2,6 @@ package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.ProposalReply;
-import dev.lockstep.raft.runtime.loop.Prefetcher;
 import dev.lockstep.raft.spi.Envelope;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,15 +9,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Passes received messages to their groups' turns. Those that the transport decodes on the loop are
- * collected first, so that a run of forwarded commands or results takes one task, and so that the
- * turns of many groups can be prefetched. Confined to the core loop.
+ * collected first, so that a run of forwarded commands or results takes one task. Confined to the
+ * core loop.
  */
 final class Arrivals {
     /** Bounds the messages that wait for the end of the transport's batch. */
     private static final int MAX_COLLECTED = 256;
 
     private final CoreLoop loop;
-    private final Prefetcher.Source<Envelope> turns = this::prefetchTurn;
 
     /** Replaced for each batch, because G1 rescans an old array after each store. */
     private @Nullable List<Envelope> collected;
@@ -45,9 +43,6 @@ final class Arrivals {
         }
         collected = null;
         for (int from = 0; from < batch.size(); ) {
-            if (loop.hasManyTurns() && Prefetcher.isDue(batch, from)) {
-                loop.prefetcher().prefetch(batch, from, 1, turns);
-            }
             int until = endOfRun(batch, from);
             if (until == from + 1) {
                 deliver(batch.get(from));
@@ -95,9 +90,5 @@ final class Arrivals {
     private @Nullable GroupTurn turnOf(Envelope envelope) {
         GroupTurn turn = loop.owners().get(envelope.group());
         return turn != null && turn.loop() == loop ? turn : null;
-    }
-
-    private long prefetchTurn(Envelope envelope, int unusedLevel) {
-        return turnOf(envelope) == null ? 0 : 1;
     }
 }

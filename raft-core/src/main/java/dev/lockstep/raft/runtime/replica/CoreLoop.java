@@ -15,7 +15,6 @@ import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.loop.GroupTable;
 import dev.lockstep.raft.runtime.loop.InboundLimiter;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
-import dev.lockstep.raft.runtime.loop.Prefetcher;
 import dev.lockstep.raft.runtime.loop.TaskLists;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
@@ -51,6 +50,9 @@ public final class CoreLoop implements CoreScheduler {
     /** The most mailbox tasks that run before effects are drained. */
     private static final int BATCH = 1024;
 
+    /** From this many groups in one batch, their messages and wake-ups are worth merging. */
+    public static final int MANY_GROUPS = 32;
+
     /** How long a batch with many writes counts, because small batches come between large ones. */
     private static final long MANY_WRITES_NANOS = 25_000_000;
 
@@ -81,7 +83,6 @@ public final class CoreLoop implements CoreScheduler {
     private int writesInBatch;
     private long manyWritesUntilNanos = Long.MIN_VALUE;
 
-    private final Prefetcher prefetcher = new Prefetcher();
     private final Arrivals arrivals = new Arrivals(this);
 
     private final Replicas replicas = new Replicas(this);
@@ -281,10 +282,6 @@ public final class CoreLoop implements CoreScheduler {
         return shared.hashTurns();
     }
 
-    public Prefetcher prefetcher() {
-        return prefetcher;
-    }
-
     boolean hasManyTurns() {
         return hasManyTurns;
     }
@@ -380,7 +377,7 @@ public final class CoreLoop implements CoreScheduler {
     }
 
     void write(GroupCommitWriter.Job job) {
-        if (++writesInBatch >= Prefetcher.MIN_GROUPS) {
+        if (++writesInBatch >= MANY_GROUPS) {
             manyWritesUntilNanos = job.queuedNanos() + MANY_WRITES_NANOS;
         }
         if (writer != null) {
@@ -446,14 +443,10 @@ public final class CoreLoop implements CoreScheduler {
         }
         unflushed = false;
         try {
-            hasManyTurns = due.size() >= Prefetcher.MIN_GROUPS;
-            if (hasManyTurns) {
-                runTurnsInPasses();
-            } else {
-                for (int i = 0; i < due.size(); i++) {
-                    due.get(i).runTasks();
-                    due.get(i).endTurn();
-                }
+            hasManyTurns = due.size() >= MANY_GROUPS;
+            for (int i = 0; i < due.size(); i++) {
+                due.get(i).runTasks();
+                due.get(i).endTurn();
             }
         } finally {
             applyWakeups.flush();
@@ -466,25 +459,6 @@ public final class CoreLoop implements CoreScheduler {
         }
         transport.flush();
         endBatch(taken);
-    }
-
-    /**
-     * Runs the turns of a few groups at a time, in phases. A turn's code does not fit the CPU's
-     * instruction cache, but that of one phase does.
-     */
-    private void runTurnsInPasses() {
-        for (int from = 0; from < due.size(); ) {
-            int until = Math.min(due.size(), from + Prefetcher.GROUPS_PER_PASS);
-            prefetcher.prefetch(due, from, GroupTurn.PREFETCH_LEVELS, GroupTurn::prefetch);
-            for (int i = from; i < until; i++) {
-                due.get(i).runTasks();
-                due.get(i).chargeEntries();
-            }
-            for (int i = from; i < until; i++) {
-                due.get(i).endTurn();
-            }
-            from = until;
-        }
     }
 
     // ---- called by the transport ----

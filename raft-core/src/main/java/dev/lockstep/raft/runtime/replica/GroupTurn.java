@@ -1,15 +1,11 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.message.AppendAccepted;
-import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
-import dev.lockstep.raft.runtime.loop.Prefetcher;
 import dev.lockstep.raft.runtime.loop.TaskLists;
-import dev.lockstep.raft.runtime.loop.WorkingSet;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
@@ -24,12 +20,6 @@ import org.slf4j.Logger;
  */
 public final class GroupTurn {
     private static final Logger LOG = Loggers.of(GroupTurn.class);
-
-    /** The working set, and two levels of short-lived objects below it. */
-    static final int PREFETCH_LEVELS = WorkingSet.LEVELS + 2;
-
-    /** Some objects are replaced over time, so their list is rebuilt this often. */
-    private static final int PREFETCHES_PER_LIST = 1024;
 
     private final CoreLoop loop;
     private final GroupLogger log;
@@ -46,15 +36,7 @@ public final class GroupTurn {
 
     private boolean runsTasks;
 
-    /** An acknowledgement up to this index can wait for the next turn. */
-    private long redundantAckIndex = -1;
-
     private @Nullable Replica replica;
-
-    /** Null unless the replica has recently shared a batch with many others. */
-    private @Nullable WorkingSet workingSet;
-
-    private short prefetches;
 
     /** Work for one group. Running it on the core loop enqueues it for the group's turn. */
     abstract static class Task implements Runnable, Work {
@@ -81,11 +63,6 @@ public final class GroupTurn {
     /** What a turn runs. Classes that cannot extend {@link Task} add themselves to the turn. */
     interface Work {
         void perform();
-
-        /** Reads what {@link #perform} uses; see {@link Prefetcher}. */
-        default long prefetch() {
-            return 0;
-        }
     }
 
     GroupTurn(CoreLoop loop, GroupLogger log) {
@@ -156,7 +133,6 @@ public final class GroupTurn {
     /** Sets the replica to drain at the end of each turn, or null for none. */
     void attach(@Nullable Replica open) {
         replica = open;
-        workingSet = null;
         detached = open == null;
     }
 
@@ -166,35 +142,6 @@ public final class GroupTurn {
             due = true;
             loop.due(this);
         }
-    }
-
-    /** Reads what the next turn uses; see {@link Prefetcher}. */
-    long prefetch(int level) {
-        Replica open = replica;
-        if (open == null) {
-            return 0;
-        }
-        if (level >= WorkingSet.LEVELS) {
-            return open.prefetch(level - WorkingSet.LEVELS);
-        }
-        if (workingSet == null || (level == 0 && ++prefetches % PREFETCHES_PER_LIST == 0)) {
-            workingSet = new WorkingSet(open::addWorkingSet);
-        }
-        long sum = workingSet.prefetch(level);
-        return level == WorkingSet.LEVELS - 1 ? sum + prefetchTasks() : sum;
-    }
-
-    private long prefetchTasks() {
-        long sum = 0;
-        for (int slot = first; slot != TaskLists.NONE; slot = loop.tasks().next(slot)) {
-            sum += loop.tasks().get(slot).prefetch();
-        }
-        return sum;
-    }
-
-    /** Frees the list of objects, because the replica is idle or has replaced some of them. */
-    void forgetWorkingSet() {
-        workingSet = null;
     }
 
     /** Queues a message for the next turn. Only a heartbeat costs a cache miss on the replica. */
@@ -212,19 +159,8 @@ public final class GroupTurn {
                     public void perform() {
                         open.receive(from, message);
                     }
-
-                    @Override
-                    public long prefetch() {
-                        return from.incarnation().getLeastSignificantBits()
-                                + (message instanceof AppendEntries ? 1 : 0);
-                    }
                 },
-                !isRedundant(message));
-    }
-
-    /** The slower follower acknowledges entries that are already committed. */
-    private boolean isRedundant(Message message) {
-        return message instanceof AppendAccepted accepted && accepted.match() <= redundantAckIndex;
+                true);
     }
 
     /** Queues forwarded commands and their results for the next turn, as one task. */
@@ -270,13 +206,6 @@ public final class GroupTurn {
         runsTasks = false;
     }
 
-    /** Charges what the tasks have appended, because other groups append before this turn ends. */
-    void chargeEntries() {
-        if (replica != null) {
-            replica.chargeEntries();
-        }
-    }
-
     /** Drains the effects of the tasks. */
     void endTurn() {
         Replica open = replica;
@@ -288,7 +217,6 @@ public final class GroupTurn {
                 log.bug(LOG, "Running the effects of group {} failed; this is a bug", e);
             }
             open.endTurn();
-            redundantAckIndex = open.deferrableAckIndex();
         }
         due = false;
         if (first != TaskLists.NONE) {

@@ -56,7 +56,6 @@ import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -700,11 +699,6 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         view.noLeaderCause(NoLeaderCause.of(core, view, loop.replicas().connections()));
     }
 
-    /** Charges the entries to the host's memory budget before the end of the turn. */
-    void chargeEntries() {
-        memory.chargeEntries();
-    }
-
     ReplicaMemory memory() {
         return memory;
     }
@@ -712,12 +706,6 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
     /** Settles the memory accounts. Called after {@link #drain}, even if that failed. */
     void endTurn() {
         memory.endOfTurn();
-    }
-
-    /** Returns the index up to which an acknowledgement can wait for the next turn, or -1. */
-    long deferrableAckIndex() {
-        // A deferred acknowledgement would distort the follower's latency in the metrics.
-        return loop.hasManyTurns() && meter == null ? core.redundantAckIndex() : -1;
     }
 
     private void startBatches(long now) {
@@ -942,47 +930,5 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
     void announceAbort() {
         abort();
         publisher.updateLeadership(0);
-    }
-
-    // ---- prefetching ----
-
-    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
-    void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(
-                set,
-                this,
-                effects,
-                quiescence,
-                timer,
-                handoff,
-                applyTracker,
-                applier,
-                view,
-                publisher,
-                logTime,
-                logTime.clock(),
-                handle,
-                handle.applyQueue());
-        messages.addWorkingSet(set);
-        requests.addWorkingSet(set, leads());
-        core.addWorkingSet(set);
-        memory.addWorkingSet(set);
-        writes.addWorkingSet(set);
-        if (leads()) {
-            Collections.addAll(set, handle.lifecycle(), scheduler, sessionExpiry, deferralTimer);
-            handle.admission().addWorkingSet(set);
-        }
-    }
-
-    /** Prefetches the two levels of short-lived objects below those of {@link #addWorkingSet}. */
-    long prefetch(int level) {
-        long sum =
-                core.prefetch() + writes.prefetchHeld(level) + handle.applyQueue().prefetchEnds();
-        return leads() ? sum + requests.prefetch(level) + applyTracker.prefetch(level) : sum;
-    }
-
-    /** Reads what sending the messages that waited for a sync uses. */
-    long prefetchSender() {
-        return messages.prefetch();
     }
 }

@@ -168,7 +168,6 @@ final class ReplicaEffects implements Effect.Runner {
             meter.roleChanged();
         }
         role = effect.role();
-        handle.turn().forgetWorkingSet();
         replica.expireSessions(role == Role.LEADER);
         replica.scheduleCommands(role == Role.LEADER, effect.term());
         leader = effect.leader();

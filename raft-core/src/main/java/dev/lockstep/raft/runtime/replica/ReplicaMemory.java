@@ -6,8 +6,6 @@ import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
 import dev.lockstep.raft.runtime.log.GroupAccount;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
-import java.util.Collections;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -136,10 +134,5 @@ final class ReplicaMemory extends EntryCacheLimiter.Account {
         applying.close();
         countAsFollower(0);
         loop.cache().closed(this);
-    }
-
-    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
-    void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(set, this, pinned, applying);
     }
 }

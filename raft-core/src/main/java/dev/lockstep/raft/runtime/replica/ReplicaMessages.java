@@ -31,7 +31,6 @@ import dev.lockstep.raft.runtime.snapshot.Uploads;
 import dev.lockstep.raft.runtime.time.LogClockSync;
 import dev.lockstep.raft.spi.Envelope;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -270,14 +269,5 @@ final class ReplicaMessages {
     /** Returns whether appends were dropped for lack of memory, and are still missing. */
     boolean isThrottling() {
         return throttle.isWaiting();
-    }
-
-    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
-    void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(set, this, throttle);
-    }
-
-    long prefetch() {
-        return queuedHeartbeats;
     }
 }

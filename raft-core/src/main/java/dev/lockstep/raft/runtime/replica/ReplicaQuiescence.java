@@ -44,7 +44,6 @@ public final class ReplicaQuiescence {
             if (quiescent) {
                 connectionVersion = loop.replicas().connectionVersion();
                 register();
-                replica.turn().forgetWorkingSet();
                 core.freeMemory(); // all entries are durable and unlikely to be read soon
             } else {
                 unregister();

@@ -25,8 +25,6 @@ import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyFields;
 import dev.lockstep.raft.runtime.request.ReplyGrace;
 import dev.lockstep.raft.spi.ReadLevel;
-import java.util.Collections;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -471,18 +469,5 @@ final class ReplicaRequests {
 
     void close() {
         replies.close();
-    }
-
-    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
-    void addWorkingSet(List<@Nullable Object> set, boolean leads) {
-        Collections.addAll(set, this, proposals);
-        if (leads) {
-            proposals.addWorkingSet(set);
-            gate.addWorkingSet(set);
-        }
-    }
-
-    long prefetch(int level) {
-        return proposals.prefetch(level);
     }
 }

@@ -10,9 +10,7 @@ import dev.lockstep.raft.model.WrittenLog;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.log.SyncGate;
 import dev.lockstep.raft.spi.ReplicaWrite;
-import java.util.Collections;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Submits a replica's log writes, and releases the messages that wait for them. Confined to the
@@ -91,11 +89,6 @@ final class ReplicaWrites extends GroupCommitWriter.Lane {
         turn.add(
                 new GroupTurn.Task(turn) {
                     @Override
-                    public long prefetch() {
-                        return token.last().index();
-                    }
-
-                    @Override
                     public void perform() {
                         if (awaited) {
                             sendHeld(number);
@@ -130,26 +123,5 @@ final class ReplicaWrites extends GroupCommitWriter.Lane {
         acknowledgeRefusal();
         gate.clear();
         replica.step(new Event.WriteRejected(log));
-    }
-
-    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
-    void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(set, this, gate);
-    }
-
-    long prefetchHeld(int level) {
-        return gate.prefetch(level);
-    }
-
-    @Override
-    public long prefetch(int level) {
-        return switch (level) {
-            case 0 -> gate.prefetch(0) + (turn.isDue() ? 1 : 0) + (replica.isStopped() ? 1 : 0);
-            case 1 ->
-                    gate.prefetch(1)
-                            + core.self().incarnation().getLeastSignificantBits()
-                            + replica.prefetchSender();
-            default -> gate.prefetch(2);
-        };
     }
 }

@@ -227,10 +227,4 @@ public class Proposal {
     void forgetPayload() {
         payload = Payload.EMPTY;
     }
-
-    /** Prefetches the proposal and its completion. Thread-safe. */
-    public long prefetch() {
-        return deadlineNanos
-                + (completion instanceof ProposalCall<?> call && call.future().isDone() ? 1 : 0);
-    }
 }

@@ -60,8 +60,4 @@ final class ProposalList {
         size--;
         return true;
     }
-
-    int prefetch() {
-        return ends.prefetch();
-    }
 }

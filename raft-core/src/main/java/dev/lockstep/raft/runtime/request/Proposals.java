@@ -17,7 +17,6 @@ import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
 import dev.lockstep.raft.spi.ResultAccount;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -961,24 +960,5 @@ public final class Proposals {
             proposal.forgetPayload(); // the admitted or apply queue may keep it for long
             proposal.releaseBytes();
         }
-    }
-
-    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
-    public void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(set, this, pendingBytes, forwarded, unfinished, order, stream);
-    }
-
-    /** Prefetches the queues, which are replaced too often for the working set, in two levels. */
-    @SuppressWarnings("ShortCircuitBoolean") // every list must be read
-    public long prefetch(int level) {
-        if (level == 0) {
-            return (long) unfinished.prefetch()
-                    + (waiting.isEmpty() & offered.isEmpty() & admitted.isEmpty() ? 1 : 0);
-        }
-        Proposal oldest = unfinished.oldest();
-        return (oldest == null ? 0 : oldest.prefetch())
-                + (waiting.peekFirst() == null ? 0 : 1)
-                + (offered.peekFirst() == null ? 0 : 1)
-                + (admitted.peekFirst() == null ? 0 : 1);
     }
 }

@@ -11,7 +11,7 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
-import dev.lockstep.raft.runtime.loop.Prefetcher;
+import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.storage.FileStorage;
@@ -40,10 +40,10 @@ import java.util.function.Function;
 /**
  * Three simulated hosts whose groups all receive requests at the same instants, so that they share
  * the batches of one core loop. Host 0 leads every group at first. Host 2 responds to it later than
- * host 1 does, so its acknowledgements are redundant.
+ * host 1 does, so commits do not need it.
  */
 final class BusyCluster {
-    static final int GROUPS = 2 * Prefetcher.MIN_GROUPS;
+    static final int GROUPS = 2 * CoreLoop.MANY_GROUPS;
     static final long MILLI = 1_000_000;
     static final long LATENCY_NANOS = 5 * MILLI;
 
@@ -140,7 +140,7 @@ final class BusyCluster {
                 client.write(writer);
                 client.write(writer); // at a follower, the two form a run
                 client.write(other);
-                if (rounds % 4 == 0) { // no acknowledgement is deferred while a read is pending
+                if (rounds % 4 == 0) {
                     client.read(other);
                 }
             }
@@ -233,10 +233,7 @@ final class BusyCluster {
             pendingWrites = 0;
         }
 
-        /**
-         * Infers turns from the groups in each flush. Metrics would report them, but a host with
-         * metrics defers no acknowledgement.
-         */
+        /** Infers turns from the groups in each flush. */
         private void countTurn(long group) {
             if (flushNanos != time.now()) {
                 flushNanos = time.now();
@@ -244,8 +241,8 @@ final class BusyCluster {
             }
             if (flushed.add(group)) {
                 turns++;
-                if (flushed.size() >= Prefetcher.MIN_GROUPS) {
-                    crowdedTurns += flushed.size() == Prefetcher.MIN_GROUPS ? flushed.size() : 1;
+                if (flushed.size() >= CoreLoop.MANY_GROUPS) {
+                    crowdedTurns += flushed.size() == CoreLoop.MANY_GROUPS ? flushed.size() : 1;
                 }
                 time.spend(turnNanos);
             }

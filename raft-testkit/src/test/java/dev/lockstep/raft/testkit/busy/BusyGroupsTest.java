@@ -31,8 +31,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /**
- * Safety and liveness on crowded core loops, which run turns in phases, defer redundant
- * acknowledgements and let followers apply less often. All times are simulated.
+ * Safety and liveness on crowded core loops, which let followers apply less often. All times are
+ * simulated.
  */
 @Tag("slow")
 class BusyGroupsTest {
