@@ -1,6 +1,5 @@
 package dev.lockstep.raft.core.log;
 
-
 /**
  * A queue of log indexes, each with a number of bytes. It allocates nothing per element, and needs
  * no array while it holds at most one.

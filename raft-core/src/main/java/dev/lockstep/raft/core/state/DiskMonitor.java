@@ -1,6 +1,5 @@
 package dev.lockstep.raft.core.state;
 
-
 /**
  * Times this replica's writes, to detect a disk that is stalled or persistently slow. It judges by
  * latency and not by backlog, which backpressure keeps short.

@@ -26,12 +26,6 @@ public final class Outbox {
 
     private static final int FIRST_CAPACITY = 4;
 
-    /** The capacity from which an array is reused, because it would have to grow again. */
-    private static final int REUSED_CAPACITY = 32;
-
-    /** The drains that a small array lasts. G1 rescans an old array after each store into it. */
-    private static final int DRAINS_PER_SMALL_ARRAY = 16;
-
     private static final UUID UNKNOWN = new UUID(0, 0);
 
     private final TermState terms;
@@ -41,8 +35,6 @@ public final class Outbox {
 
     /** Whether that array is being drained, so that further effects need another. */
     private boolean isDraining;
-
-    private byte drains;
 
     private int count;
 
@@ -194,9 +186,6 @@ public final class Outbox {
         if (isDraining) {
             isDraining = false;
             Arrays.fill(draining, 0, end, null);
-            if (draining.length < REUSED_CAPACITY && ++drains % DRAINS_PER_SMALL_ARRAY == 0) {
-                effects = null;
-            }
         }
     }
 

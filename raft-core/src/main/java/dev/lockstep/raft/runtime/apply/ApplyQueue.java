@@ -1,7 +1,6 @@
 package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.model.GroupId;
-import dev.lockstep.raft.runtime.loop.ListEnds;
 import dev.lockstep.raft.spi.Clock;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -25,7 +24,9 @@ public final class ApplyQueue implements Executor {
     private final GroupId group;
 
     // The queued tasks. Guarded by this.
-    private ListEnds<Task> ends = new ListEnds<>();
+    private @Nullable Task first;
+
+    private @Nullable Task last;
 
     /** Whether the queue is scheduled, running or paused. Guarded by this. */
     private boolean isDue;
@@ -108,15 +109,12 @@ public final class ApplyQueue implements Executor {
     public void enqueue(Runnable task) {
         Task node = task instanceof Task own ? own : new PlainTask(task);
         synchronized (this) {
-            if (ends.isDueForCopy()) {
-                ends = ends.copy();
-            }
-            if (ends.last == null) {
-                ends.first = node;
+            if (last == null) {
+                first = node;
             } else {
-                ends.last.next = node;
+                last.next = node;
             }
-            ends.last = node;
+            last = node;
         }
     }
 
@@ -137,7 +135,7 @@ public final class ApplyQueue implements Executor {
     }
 
     private synchronized boolean becomesDue() {
-        if (isDue || ends.first == null) {
+        if (isDue || first == null) {
             return false;
         }
         isDue = true;
@@ -145,17 +143,17 @@ public final class ApplyQueue implements Executor {
     }
 
     private synchronized boolean staysDue() {
-        isDue = ends.first != null;
+        isDue = first != null;
         return isDue;
     }
 
     private synchronized @Nullable Task poll() {
-        Task task = ends.first;
+        Task task = first;
         if (task != null) {
-            ends.first = task.next;
+            first = task.next;
             task.next = null; // a dead node in the old generation must not keep later ones alive
-            if (ends.first == null) {
-                ends.last = null;
+            if (first == null) {
+                last = null;
             }
         }
         return task;

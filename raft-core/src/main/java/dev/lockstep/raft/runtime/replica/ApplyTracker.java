@@ -7,7 +7,6 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.apply.Applier;
-import dev.lockstep.raft.runtime.loop.ListEnds;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.request.Proposals;
@@ -25,7 +24,9 @@ final class ApplyTracker implements Applier.Listener {
     private final GroupView view;
 
     /** The batches in flight that have proposals. */
-    private ListEnds<Batch> ends = new ListEnds<>();
+    private @Nullable Batch first;
+
+    private @Nullable Batch last;
 
     private long submittedIndex;
 
@@ -98,15 +99,12 @@ final class ApplyTracker implements Applier.Listener {
         boolean hasProposals = hasAny(waiting);
         if (hasProposals) {
             Batch batch = new Batch(submittedIndex, waiting);
-            if (ends.isDueForCopy()) {
-                ends = ends.copy();
-            }
-            if (ends.last == null) {
-                ends.first = batch;
+            if (last == null) {
+                first = batch;
             } else {
-                ends.last.next = batch;
+                last.next = batch;
             }
-            ends.last = batch;
+            last = batch;
         }
         if (hasProposals || isAwaited(role)) {
             awaitedIndex = submittedIndex;
@@ -169,12 +167,12 @@ final class ApplyTracker implements Applier.Listener {
     }
 
     private void finished(long index) {
-        while (ends.first != null && ends.first.lastIndex <= index) {
-            Batch batch = ends.first;
-            ends.first = batch.next;
+        while (first != null && first.lastIndex <= index) {
+            Batch batch = first;
+            first = batch.next;
             batch.next = null;
-            if (ends.first == null) {
-                ends.last = null;
+            if (first == null) {
+                last = null;
             }
             proposals.finished(batch.waiting);
         }
@@ -183,7 +181,7 @@ final class ApplyTracker implements Applier.Listener {
 
     /** Returns whether a local or forwarded proposal is waiting for a submitted batch. */
     boolean hasPendingResults() {
-        for (Batch batch = ends.first; batch != null; batch = batch.next) {
+        for (Batch batch = first; batch != null; batch = batch.next) {
             for (Proposal proposal : batch.waiting) {
                 if (proposal != null && !proposal.isFinished()) {
                     return true;

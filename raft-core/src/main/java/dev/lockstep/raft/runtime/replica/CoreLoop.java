@@ -15,7 +15,6 @@ import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.loop.GroupTable;
 import dev.lockstep.raft.runtime.loop.InboundLimiter;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
-import dev.lockstep.raft.runtime.loop.TaskLists;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.monitor.GroupView;
@@ -87,7 +86,6 @@ public final class CoreLoop implements CoreScheduler {
 
     private final Replicas replicas = new Replicas(this);
     private final List<GroupTurn> due = new ArrayList<>();
-    private final TaskLists<GroupTurn.Work> tasks = new TaskLists<>();
 
     /** The turn of each open replica. All loops of a host share one table. */
     private final GroupTable<GroupTurn> owners;
@@ -297,10 +295,6 @@ public final class CoreLoop implements CoreScheduler {
 
     TimerBarrier timerBarrier() {
         return timerBarrier;
-    }
-
-    TaskLists<GroupTurn.Work> tasks() {
-        return tasks;
     }
 
     GroupTable<GroupTurn> owners() {

@@ -5,10 +5,10 @@ import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
-import dev.lockstep.raft.runtime.loop.TaskLists;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
+import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,9 +24,7 @@ public final class GroupTurn {
     private final CoreLoop loop;
     private final GroupLogger log;
 
-    // The ends of this group's list in the loop's tasks.
-    private int first = TaskLists.NONE;
-    private int last = TaskLists.NONE;
+    private final ArrayDeque<Work> tasks = new ArrayDeque<>(2);
 
     /** Whether the replica has closed, so that no later turn would run a deferred task. */
     private boolean detached;
@@ -109,10 +107,7 @@ public final class GroupTurn {
      * @param awaited whether to schedule a turn for it
      */
     void add(Work queued, boolean awaited) {
-        last = loop.tasks().append(last, queued);
-        if (first == TaskLists.NONE) {
-            first = last;
-        }
+        tasks.addLast(queued);
         if (awaited || detached) {
             schedule();
         }
@@ -189,13 +184,8 @@ public final class GroupTurn {
 
     /** Starts the turn. The core loop calls this and {@link #endTurn} once per scheduled turn. */
     void runTasks() {
-        TaskLists<Work> tasks = loop.tasks();
         runsTasks = true;
-        while (first != TaskLists.NONE) {
-            int slot = first;
-            first = tasks.next(slot);
-            last = first == TaskLists.NONE ? first : last;
-            Work queued = tasks.take(slot);
+        for (Work queued = tasks.poll(); queued != null; queued = tasks.poll()) {
             try {
                 queued.perform();
             } catch (Throwable e) {
@@ -219,7 +209,7 @@ public final class GroupTurn {
             open.endTurn();
         }
         due = false;
-        if (first != TaskLists.NONE) {
+        if (!tasks.isEmpty()) {
             schedule();
         }
     }

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.runtime.request;
 
-import dev.lockstep.raft.runtime.loop.ListEnds;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,7 +7,9 @@ import org.jspecify.annotations.Nullable;
  * expires first.
  */
 final class ProposalList {
-    private ListEnds<Proposal> ends = new ListEnds<>();
+    private @Nullable Proposal first;
+
+    private @Nullable Proposal last;
 
     private int size;
 
@@ -17,20 +18,17 @@ final class ProposalList {
     }
 
     @Nullable Proposal oldest() {
-        return ends.first;
+        return first;
     }
 
     void add(Proposal proposal) {
-        if (ends.isDueForCopy()) {
-            ends = ends.copy();
-        }
-        proposal.older = ends.last;
-        if (ends.last == null) {
-            ends.first = proposal;
+        proposal.older = last;
+        if (last == null) {
+            first = proposal;
         } else {
-            ends.last.newer = proposal;
+            last.newer = proposal;
         }
-        ends.last = proposal;
+        last = proposal;
         size++;
     }
 
@@ -40,7 +38,7 @@ final class ProposalList {
      * @return false if it was already removed or never added
      */
     boolean remove(Proposal proposal) {
-        boolean linked = proposal == ends.first || proposal.older != null;
+        boolean linked = proposal == first || proposal.older != null;
         proposal.finished = true;
         if (!linked) {
             return false;
@@ -48,12 +46,12 @@ final class ProposalList {
         if (proposal.older != null) {
             proposal.older.newer = proposal.newer;
         } else {
-            ends.first = proposal.newer;
+            first = proposal.newer;
         }
         if (proposal.newer != null) {
             proposal.newer.older = proposal.older;
         } else {
-            ends.last = proposal.older;
+            last = proposal.older;
         }
         proposal.older = null;
         proposal.newer = null;

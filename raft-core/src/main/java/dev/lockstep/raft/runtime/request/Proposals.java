@@ -12,7 +12,6 @@ import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
-import dev.lockstep.raft.runtime.loop.ListEnds;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
 import dev.lockstep.raft.spi.ResultAccount;
 import java.time.Duration;
@@ -48,9 +47,6 @@ import org.jspecify.annotations.Nullable;
 public final class Proposals {
     /** Stands for each queue until its first use, to keep idle groups small. Always empty. */
     private static final ArrayDeque<Proposal> UNUSED = new ArrayDeque<>(0);
-
-    /** Empty queues are replaced this often, so that they stay young; see {@link ListEnds}. */
-    private static final int PROPOSALS_PER_RENEWAL = 16;
 
     private static final Proposal[] NONE = {};
 
@@ -128,10 +124,6 @@ public final class Proposals {
     /** Queues a local proposal. */
     public void add(Proposal proposal) {
         proposal.sequence = order.nextSequence();
-        if (proposal.sequence % PROPOSALS_PER_RENEWAL == 0
-                && waiting.size() + offered.size() + admitted.size() == 0) {
-            waiting = UNUSED;
-        }
         allocateQueues();
         proposal.countIn(pendingBytes);
         unfinished.add(proposal);
