@@ -12,7 +12,6 @@ import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.log.HostLogMemory;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
-import dev.lockstep.raft.runtime.loop.GroupTable;
 import dev.lockstep.raft.runtime.loop.InboundLimiter;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
@@ -27,7 +26,9 @@ import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.Transport;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -88,7 +89,7 @@ public final class CoreLoop implements CoreScheduler {
     private final List<GroupTurn> due = new ArrayList<>();
 
     /** The turn of each open replica. All loops of a host share one table. */
-    private final GroupTable<GroupTurn> owners;
+    private final Map<Long, GroupTurn> owners;
 
     /** Whether queued messages await {@link #endOfBatch}. Confined to the transport's loop. */
     private boolean hasUnannouncedMessages;
@@ -151,7 +152,7 @@ public final class CoreLoop implements CoreScheduler {
         this.inbound = new InboundLimiter(budget);
         CoreLoop first = this.failureDetector.loop();
         this.shared = first == this ? new SharedAccounts(budget, threadSafeTimer) : first.shared;
-        this.owners = first == this ? new GroupTable<>() : first.owners;
+        this.owners = first == this ? new ConcurrentHashMap<>() : first.owners;
     }
 
     /**
@@ -297,7 +298,7 @@ public final class CoreLoop implements CoreScheduler {
         return timerBarrier;
     }
 
-    GroupTable<GroupTurn> owners() {
+    Map<Long, GroupTurn> owners() {
         return owners;
     }
 

@@ -9,10 +9,10 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.logging.Loggers;
-import dev.lockstep.raft.runtime.loop.GroupTable;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.monitor.PeerDelays;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -30,7 +30,7 @@ public final class Replicas {
     private static final int MANY = 32;
 
     private final CoreLoop loop;
-    private final GroupTable<Replica> byKey = new GroupTable<>();
+    private final Map<Long, Replica> byKey = new LinkedHashMap<>();
     private LogRoom space = LogRoom.ENOUGH;
     private @Nullable Fault diskFull;
 

@@ -1,10 +1,11 @@
 package dev.lockstep.raft.runtime.request;
 
 import dev.lockstep.raft.model.ReplicaId;
-import dev.lockstep.raft.runtime.request.AwaitedAttempts.Attempt;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.function.Consumer;
@@ -19,7 +20,9 @@ final class ForwardedProposals {
     private static final int MAX_DOUBLINGS = 3;
 
     private final long timeoutNanos;
-    private final AwaitedAttempts awaited = new AwaitedAttempts();
+
+    /** The attempts that await a reply, by ID. */
+    private final Map<Long, Attempt> awaited = new LinkedHashMap<>();
 
     /** Retried proposals, by the IDs of their earlier attempts. Null if there are none. */
     private @Nullable Map<Long, Proposal> earlier;
@@ -39,6 +42,30 @@ final class ForwardedProposals {
     /** The earliest reply deadline, or {@code Long.MAX_VALUE}. */
     private long replyDeadlineNanos = Long.MAX_VALUE;
 
+    /** One attempt to forward a proposal. */
+    static final class Attempt {
+        final long id;
+        final ReplicaId leader;
+        final Proposal proposal;
+
+        /** The term in which it was sent. The same leader in a later term may have restarted. */
+        private final long term;
+
+        /** A reply deadline that is not queued yet, or {@code Long.MAX_VALUE}. */
+        long unqueuedNanos = Long.MAX_VALUE;
+
+        Attempt(ReplicaId leader, long term, Proposal proposal) {
+            this.id = proposal.id;
+            this.leader = leader;
+            this.term = term;
+            this.proposal = proposal;
+        }
+
+        boolean isFor(@Nullable ReplicaId present, long presentTerm) {
+            return leader.equals(present) && term == presentTerm;
+        }
+    }
+
     private record ReplyDeadline(long untilNanos, Attempt sent) {}
 
     /** Creates a tracker with an initial reply timeout, which backs off on retries. */
@@ -48,7 +75,7 @@ final class ForwardedProposals {
 
     void add(ReplicaId leader, Proposal proposal, long nowNanos) {
         Attempt sent = new Attempt(leader, term, proposal);
-        awaited.add(sent);
+        awaited.put(sent.id, sent);
         if (proposal.isRetryable()) {
             int doublings = Math.min(proposal.earlierIds().size(), MAX_DOUBLINGS);
             sent.unqueuedNanos = nowNanos + (timeoutNanos << doublings);
@@ -77,7 +104,7 @@ final class ForwardedProposals {
 
     /** Stops waiting for the reply to the latest attempt. Returns false if none was awaited. */
     boolean withdraw(Proposal proposal) {
-        return awaited.remove(proposal.id);
+        return awaited.remove(proposal.id) != null;
     }
 
     /** Brings the reply deadline of the latest attempt forward, if a reply is awaited. */
@@ -89,7 +116,7 @@ final class ForwardedProposals {
     }
 
     boolean awaits(long id) {
-        return awaited.get(id) != null;
+        return awaited.containsKey(id);
     }
 
     int size() {
@@ -97,17 +124,17 @@ final class ForwardedProposals {
     }
 
     boolean isEmpty() {
-        return awaited.size() == 0;
+        return awaited.isEmpty();
     }
 
     /** Returns whether an attempt that awaits a reply satisfies the predicate. */
     boolean awaits(Predicate<Attempt> predicate) {
-        return awaited.toList().stream().anyMatch(predicate);
+        return awaited.values().stream().anyMatch(predicate);
     }
 
     /** Returns the highest sequence number of an ordered proposal that awaits a reply, or 0. */
     long lastSequence() {
-        return awaited.toList().stream()
+        return awaited.values().stream()
                 .filter(sent -> !sent.proposal.isUrgent())
                 .mapToLong(sent -> sent.proposal.sequence)
                 .max()
@@ -149,7 +176,7 @@ final class ForwardedProposals {
             deadlines.removeIf(
                     each -> !each.sent().proposal.isRetryable() && each.sent().isFor(leader, now));
         }
-        for (Attempt sent : awaited.toList()) {
+        for (Attempt sent : List.copyOf(awaited.values())) {
             if (sent.isFor(leader, now)) {
                 continue;
             }
@@ -190,7 +217,7 @@ final class ForwardedProposals {
 
     private void queueInitialDeadlines() {
         unqueuedNanos = Long.MAX_VALUE;
-        for (Attempt sent : awaited.toList()) {
+        for (Attempt sent : awaited.values()) {
             if (sent.unqueuedNanos != Long.MAX_VALUE) {
                 await(sent, sent.unqueuedNanos);
                 sent.unqueuedNanos = Long.MAX_VALUE;
