@@ -55,8 +55,8 @@ public final class AppliedState {
         };
     }
 
-    /** Records the next entry without running it. The caller runs a plain command itself. */
-    public void advanceTo(Entry entry) {
+    /** Records the next entry without running it. */
+    private void advanceTo(Entry entry) {
         assert entry.index() > index : entry + " applied after " + index;
         log.fold(entry);
         index = entry.index();

@@ -8,7 +8,6 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
@@ -21,26 +20,20 @@ import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.RaftMetrics;
-import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.StateMachine;
-import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Applies committed entries to the sessions and the state machine. Methods enqueue their work on
- * the group's apply queue, which runs it in submission order on an apply thread.
+ * Applies committed entries to the sessions and the state machine, and completes their proposals.
+ * Batches run on the group's apply queue, in submission order with reads ({@link QueryRunner}) and
+ * snapshots ({@link StateSnapshots}).
  */
 public final class Applier {
     private static final Logger LOG = Loggers.of(Applier.class);
-
-    /** A durable state machine commits early once this much of results waits for it. */
-    private static final long MAX_UNCOMMITTED_RESULT_BYTES = 1 << 20;
 
     /**
      * After this many fast entries in a batch, as many at a time are timed and released from the
@@ -58,7 +51,10 @@ public final class Applier {
     /** Null unless the state machine is durable. */
     private final @Nullable DurableMachineState durable;
 
-    private final Executor applyQueue;
+    /** Null unless the state machine is durable. */
+    private final @Nullable HeldCompletions held;
+
+    private final ApplyQueue applyQueue;
     private final ResultPacer pacer;
     private final ApplyLoad load;
     private final EventFeed events;
@@ -66,10 +62,9 @@ public final class Applier {
     private final Listener listener;
     private final Clock clock;
     private final RaftMetrics metrics;
-    private final QueryLoops.Share queryThreads;
 
-    /** Null until the first read. */
-    private volatile @Nullable QueryRunner queries;
+    /** Null until the first read. Confined to the core loop. */
+    private @Nullable QueryRunner queries;
 
     private AppliedState state = new AppliedState();
     private SessionMemory.@Nullable Share sessionMemory;
@@ -97,11 +92,6 @@ public final class Applier {
     /** The index expected next, or 0 after opening or restoring a snapshot. */
     private long nextIndex;
 
-    /** Completions of the current batch, held until the durable state machine commits it. */
-    private final List<Runnable> uncommitted;
-
-    private long uncommittedResultBytes;
-
     /** Receives an applier's outcomes on the apply thread. */
     public interface Listener {
         /** Receives the last index of each batch. */
@@ -124,10 +114,8 @@ public final class Applier {
             GroupLogger log,
             StateMachine machine,
             @Nullable DurableMachineState durable,
-            Executor applyQueue,
-            QueryLoops.Share queryThreads,
+            ApplyQueue applyQueue,
             ResultPacer pacer,
-            ApplyLoad load,
             EventFeed events,
             Listener listener,
             Clock clock,
@@ -136,17 +124,16 @@ public final class Applier {
         this.log = log;
         this.machine = machine;
         this.durable = durable;
-        this.uncommitted = durable == null ? List.of() : new ArrayList<>();
+        this.held = durable == null ? null : new HeldCompletions();
         this.appliedIndex = durable == null ? 0 : durable.reached().index();
         this.applyQueue = applyQueue;
         this.pacer = pacer;
-        this.load = load;
+        this.load = applyQueue.load();
         this.events = events;
         events.skipTo(appliedIndex);
         this.listener = listener;
         this.clock = clock;
         this.metrics = metrics;
-        this.queryThreads = queryThreads;
     }
 
     /**
@@ -165,42 +152,7 @@ public final class Applier {
         this.hashing = hashing;
     }
 
-    /** Returns whether the state machine may still be called. Thread-safe. */
-    boolean isRunning() {
-        return !stopped && !closed;
-    }
-
-    /** Records that the apply queue has started a step that may take seconds. */
-    void longStepStarted() {
-        load.longStepStarted(clock.nanoTime());
-    }
-
-    /** Returns the last index reflected in the state machine. Called on the apply queue. */
-    long appliedIndex() {
-        return appliedIndex;
-    }
-
-    /** Returns the sessions and the log hash. Called on the apply queue. */
-    AppliedState state() {
-        return state;
-    }
-
-    /** Enqueues a read. Thread-safe. */
-    public void query(PendingRead read) {
-        QueryRunner runner = queries;
-        (runner != null ? runner : startQueries()).query(read);
-    }
-
-    private synchronized QueryRunner startQueries() {
-        QueryRunner runner = queries;
-        if (runner == null) {
-            runner =
-                    new QueryRunner(
-                            group, machine, durable, applyQueue, queryThreads, clock, load, this);
-            queries = runner;
-        }
-        return runner;
-    }
+    // ---- applying a batch ----
 
     /**
      * Returns the task that applies a batch of committed entries, for the apply queue.
@@ -218,8 +170,11 @@ public final class Applier {
         final @Nullable Proposal[] waiting;
         final long submittedNanos = metrics == RaftMetrics.NONE ? 0 : clock.nanoTime();
 
-        /** The position in {@link #entries} of the entry being applied. */
+        /** The position in {@link #entries} of the entry being applied, or of the next one. */
         int current;
+
+        /** Whether the last step ended in a pause of the {@link ResultPacer}. */
+        boolean paused;
 
         Batch(List<Entry> entries, @Nullable Proposal[] waiting) {
             this.entries = entries;
@@ -228,11 +183,29 @@ public final class Applier {
 
         @Override
         public void run() {
-            if (metrics == RaftMetrics.NONE) {
-                applyNow(this, 0);
-            } else {
-                applyMeasured(this);
+            paused = false;
+            if (closed) {
+                return;
             }
+            int from = current;
+            long startNanos = clock.nanoTime();
+            try {
+                applyEntries(this, startNanos);
+            } catch (Throwable e) {
+                stopAfterInternalError(e);
+            }
+            if (stopped) {
+                failAsUnknown(waiting);
+            }
+            if (metrics != RaftMetrics.NONE && current > from) {
+                long nanos = clock.nanoTime() - startNanos;
+                metrics.applied(group, startNanos - submittedNanos, nanos, current - from);
+            }
+        }
+
+        @Override
+        boolean hasMoreSteps() {
+            return paused;
         }
 
         @Override
@@ -241,9 +214,318 @@ public final class Applier {
         }
     }
 
+    /** Runs the remaining entries, completes their proposals and reports, unless it must pause. */
+    private void applyEntries(Batch batch, long startNanos) {
+        List<Entry> entries = batch.entries;
+        int from = batch.current;
+        long first = entries.get(from).index();
+        if (stopped) {
+            return;
+        }
+        if (nextIndex != 0 && first != nextIndex) {
+            throw new IllegalStateException(
+                    "received entry " + first + ", but expected entry " + nextIndex);
+        }
+        long timedNanos = startNanos;
+        int fastEntries = 0;
+        int runEnd = -1;
+        for (int i = from; i < entries.size() && !stopped; i = ++batch.current) {
+            Entry entry = entries.get(i);
+            Proposal proposal = batch.waiting.length == 0 ? null : batch.waiting[i];
+            boolean pauses =
+                    proposal != null
+                            && load.resultSize().bytes() > 0
+                            && pacer.shouldPause(proposal.completion.receiver());
+            if (held != null && i > from && (pauses || held.isFull())) {
+                timedNanos = commit(entries.get(i - 1), timedNanos);
+            }
+            if (stopped) {
+                return;
+            }
+            if (pauses) {
+                pacer.pause();
+                batch.paused = true;
+                return;
+            }
+            if (i > runEnd && fastEntries >= RUN_ENTRIES && mayStartRun()) {
+                runEnd = Math.min(i + RUN_ENTRIES, entries.size()) - 1;
+                Proposal.releaseBytes(batch.waiting, i, runEnd + 1);
+            }
+            Payload result = runEntry(entry, batch);
+            if (result != null) {
+                complete(entry, proposal, result);
+            }
+            if (i >= runEnd) {
+                long endNanos = recordCost(timedNanos);
+                fastEntries = endNanos - timedNanos < FAST_NANOS ? fastEntries + 1 : 0;
+                timedNanos = endNanos;
+            }
+            nextIndex = entry.index() + 1;
+            load.reached(entry.index());
+            appliedIndex = stopped ? appliedIndex : Math.max(appliedIndex, entry.index());
+        }
+        Entry last = entries.get(entries.size() - 1);
+        if (!stopped) {
+            timedNanos = commit(last, timedNanos);
+        }
+        if (!stopped) {
+            report(last, timedNanos);
+        }
+    }
+
+    /** Returns whether neither a commit nor a pause is likely to interrupt a run of entries. */
+    private boolean mayStartRun() {
+        return durable == null && load.resultSize().bytes() == 0;
+    }
+
+    /** Returns the entry's result, or null if it has none or the state machine has thrown. */
+    private @Nullable Payload runEntry(Entry entry, UnaryOperator<Payload> machineAtCurrent) {
+        Payload result;
+        try {
+            if (durable != null) {
+                durable.clearObsolete();
+            }
+            result = state.apply(entry, machineAtCurrent);
+            // A durable state that is already past this entry cannot supply its hash.
+            if (entry.kind() == EntryKind.COMPARE_STATE
+                    && (durable == null || !durable.holds(entry.index()))) {
+                longStepStarted();
+                if (hashing != null && entry.payload().size() > 0) {
+                    hashing.request();
+                } else {
+                    listener.hashed(state.hash(machine.stateHash()));
+                }
+            }
+        } catch (Throwable e) {
+            stopped = true;
+            JvmErrors.rethrowOutOfMemory(e);
+            log.error(LOG, "{}: the state machine threw at {}", group, entry.position(), e);
+            listener.failed(ApplyFaults.machineThrew(group, entry.position(), e));
+            return null;
+        }
+        if (durable == null) {
+            collector.flushTo(events);
+        }
+        return result;
+    }
+
+    private Payload runMachine(Entry entry, Payload command) {
+        if (durable != null && durable.holds(entry.index())) {
+            return durable.replayResult(entry);
+        }
+        Payload result =
+                collector.apply(
+                        machine, new Command(entry.position(), entry.timestampMillis(), command));
+        untimedCommands++;
+        load.ran();
+        if (durable != null) {
+            durable.recordResult(entry, result);
+        }
+        return result;
+    }
+
+    /**
+     * Completes the entry's proposal, if any: at once, or after a durable state machine's commit.
+     */
+    private void complete(Entry entry, @Nullable Proposal proposal, Payload result) {
+        load.resultSize().record(result.size());
+        // Followers hold the results of session commands too, for the notes.
+        if (held != null && (proposal != null || entry.kind() == EntryKind.SESSION_COMMAND)) {
+            held.count(result.size());
+        }
+        if (proposal == null) {
+            return;
+        }
+        long index = entry.index();
+        if (pacer.mustDrop(proposal.completion.receiver(), result.size())) {
+            OutcomeUnknown cause = ResultReceiver.dropped(index, result.size());
+            if (held == null) {
+                proposal.completion.unknown(cause);
+            } else {
+                held.add(() -> proposal.completion.unknown(cause));
+            }
+        } else if (held == null) {
+            proposal.applied(index, result);
+        } else {
+            held.add(() -> proposal.applied(index, result));
+        }
+    }
+
+    /** Records the time of the untimed entries, with their callbacks, and returns the time. */
+    private long recordCost(long startNanos) {
+        long now = clock.nanoTime();
+        if (untimedCommands > 0) {
+            load.applied(now - startNanos, untimedCommands, now);
+            untimedCommands = 0;
+        } else {
+            load.progressed(now);
+        }
+        return now;
+    }
+
+    /** Commits a durable state machine, runs the held completions, and returns when that ended. */
+    private long commit(Entry last, long startNanos) {
+        if (durable == null || held == null) {
+            return startNanos;
+        }
+        load.longStepStarted(startNanos);
+        LogPosition position = last.position();
+        try {
+            durable.commit(position);
+        } catch (Throwable e) {
+            stopped = true;
+            JvmErrors.rethrowOutOfMemory(e);
+            log.error(LOG, "{}: the state machine failed to commit up to {}", group, position, e);
+            listener.failed(ApplyFaults.notCommitted(group, position, e));
+            return startNanos;
+        }
+        collector.flushTo(events);
+        held.committed();
+        long endNanos = clock.nanoTime();
+        load.committed(endNanos - startNanos);
+        load.progressed(endNanos);
+        return endNanos;
+    }
+
+    /** Reports the end of a batch. */
+    private void report(Entry last, long nowNanos) {
+        publishSessions();
+        events.applied(appliedIndex);
+        listener.applied(last.index());
+        ScheduleReader reader = schedule;
+        if (reader != null) {
+            reader.applied(machine, last.term(), nowNanos);
+        }
+    }
+
+    private void publishSessions() {
+        hasSessions = state.sessions() > 0;
+        if (sessionMemory != null) {
+            sessionMemory.update(state.sessionBytes(), state.sessionQuotaBytes());
+            if (durable != null && durable.takeSnapshotDue(sessionMemory.noteIntervalBytes())) {
+                requestSnapshot.run();
+            }
+        }
+    }
+
+    private void failAsUnknown(@Nullable Proposal[] waiting) {
+        for (Proposal proposal : waiting) {
+            if (proposal != null) {
+                proposal.completion.unknown(
+                        new OutcomeUnknown(
+                                "the command is committed, but the state machine of group "
+                                        + group
+                                        + " has stopped on this replica"));
+            }
+        }
+    }
+
+    // ---- the work between batches ----
+
+    /** Enqueues reads, as one task. Called on the core loop. */
+    public void query(List<PendingRead<?>> reads) {
+        if (queries == null) {
+            queries = new QueryRunner(group, machine, durable, applyQueue, clock, this);
+        }
+        queries.query(reads);
+    }
+
+    /** Creates the means to capture and restore this applier's state. */
+    public StateSnapshots newSnapshots() {
+        return new StateSnapshots(group, machine, durable, applyQueue, events, clock, this);
+    }
+
+    /** Continues after a restored snapshot. Called on the apply queue. */
+    void restored(long snapshotIndex) {
+        appliedIndex = Math.max(durable == null ? 0 : durable.reached().index(), snapshotIndex);
+        nextIndex = 0;
+        events.skipTo(appliedIndex);
+        publishSessions();
+    }
+
+    /** Runs a task on the apply thread after all work enqueued so far. */
+    public void afterAll(Runnable then) {
+        applyQueue.execute(then);
+    }
+
+    /** Tells {@code then}, on the apply thread, whether the sessions need an expiry entry. */
+    void checkIdleSessions(long entryMillis, long idleMillis, Consumer<Boolean> then) {
+        afterAll(() -> then.accept(!stopped && state.needsExpiry(entryMillis, idleMillis)));
+    }
+
+    /** Sets the reader that follows each batch from now on, or removes it. Thread-safe. */
+    public void followSchedule(@Nullable ScheduleReader reader) {
+        schedule = reader;
+    }
+
+    /** Makes the reader report once the batches enqueued so far are applied. */
+    public void readSchedule() {
+        ScheduleReader reader = schedule;
+        afterAll(
+                () -> {
+                    if (reader != null && isRunning()) {
+                        reader.refresh(machine);
+                    }
+                });
+    }
+
+    /** Records that the apply queue has started a step that may take seconds. */
+    void longStepStarted() {
+        load.longStepStarted(clock.nanoTime());
+    }
+
+    /** Returns the last index reflected in the state machine. Called on the apply queue. */
+    long appliedIndex() {
+        return appliedIndex;
+    }
+
+    /** Returns the sessions and the log hash. Called on the apply queue. */
+    AppliedState state() {
+        return state;
+    }
+
+    /** Returns whether a session was open after the last applied batch. Thread-safe. */
+    boolean hasSessions() {
+        return hasSessions;
+    }
+
     /** Returns whether the state machine has ever published an event. Thread-safe. */
     public boolean publishesEvents() {
         return collector.hasPublished();
+    }
+
+    // ---- stopping ----
+
+    /** Returns whether the state machine may still be called. Thread-safe. */
+    boolean isRunning() {
+        return !stopped && !closed;
+    }
+
+    /** Returns whether applying has failed, in which case the replica will halt. Thread-safe. */
+    public boolean hasStopped() {
+        return stopped;
+    }
+
+    /** Stops after a failure that the caller reports. Thread-safe. */
+    void stop() {
+        stopped = true;
+    }
+
+    /** Stops, and reports the fault. Called on the apply queue. */
+    void stop(Fault fault) {
+        stopped = true;
+        listener.failed(fault);
+    }
+
+    /**
+     * Stops after an unexpected exception. If applying continued, the state machine would miss
+     * entries and the replica would match batches to the wrong proposals.
+     */
+    void stopAfterInternalError(Throwable cause) {
+        stopped = true;
+        JvmErrors.rethrow(cause);
+        listener.failed(ApplyFaults.internalError(group, cause));
+        log.error(LOG, "{}: internal error while applying entries", group, cause);
     }
 
     /** Skips queued batches and snapshot tasks that have not started. Thread-safe. */
@@ -260,397 +542,5 @@ public final class Applier {
         closed = true;
         stopped = true;
         pacer.close();
-    }
-
-    /**
-     * Enqueues a capture of the state for a snapshot. Both callbacks run on the apply thread.
-     *
-     * @param byReference whether to omit the state machine's state, which it stores itself
-     * @param failed receives the exception if the capture fails; applying continues
-     */
-    public void capture(
-            boolean byReference, Consumer<CapturedState> then, Consumer<Throwable> failed) {
-        applyQueue.execute(
-                () -> {
-                    if (stopped || closed) {
-                        return;
-                    }
-                    CapturedState captured;
-                    load.longStepStarted(clock.nanoTime());
-                    load.capturing(true);
-                    try {
-                        captured =
-                                new CapturedState(
-                                        state.save(), byReference ? null : machine.snapshot());
-                    } catch (Throwable e) {
-                        failed.accept(e);
-                        return;
-                    } finally {
-                        load.capturing(false);
-                        load.progressed(clock.nanoTime());
-                    }
-                    events.reportProgress();
-                    then.accept(captured);
-                });
-    }
-
-    /**
-     * Enqueues a restore from a durable snapshot.
-     *
-     * @param then runs on the apply thread if the restore succeeds
-     */
-    public void restore(SnapshotStore store, SnapshotMeta meta, Runnable then) {
-        applyQueue.execute(
-                () -> {
-                    if (!stopped && !closed) {
-                        load.longStepStarted(clock.nanoTime());
-                        restoreNow(store, meta, then);
-                        load.progressed(clock.nanoTime());
-                    }
-                });
-    }
-
-    /**
-     * Syncs a durable state machine on the calling thread, covering at least all batches applied so
-     * far. A failure stops the applier.
-     */
-    public void syncDurableState() throws IOException {
-        if (durable != null) {
-            try {
-                durable.sync();
-            } catch (Throwable e) {
-                stopped = true;
-                throw e;
-            }
-        }
-    }
-
-    /** Returns whether applying has failed, in which case the replica will halt. Thread-safe. */
-    public boolean hasStopped() {
-        return stopped;
-    }
-
-    /** Records that a durable snapshot holds the sessions up to the given index. */
-    public void snapshotIsDurable(long index) {
-        if (durable != null) {
-            applyQueue.execute(() -> durable.snapshotIsDurable(index));
-        }
-    }
-
-    /** Runs a task on the apply thread after all work enqueued so far. */
-    public void afterAll(Runnable then) {
-        applyQueue.execute(then);
-    }
-
-    private void restoreNow(SnapshotStore store, SnapshotMeta meta, Runnable then) {
-        try {
-            Fault fault = new SnapshotRestorer(group, machine, durable, state).restore(store, meta);
-            if (fault == null) {
-                long reached = durable == null ? 0 : durable.reached().index();
-                appliedIndex = Math.max(reached, meta.position().index());
-                nextIndex = 0;
-                events.skipTo(appliedIndex);
-                publishSessions();
-                then.run();
-            } else {
-                stopped = true;
-                listener.failed(fault);
-            }
-        } catch (Throwable e) {
-            stopFor(e);
-        }
-    }
-
-    /**
-     * Stops after an unexpected exception. If applying continued, the state machine would miss
-     * entries and the replica would match batches to the wrong proposals.
-     */
-    private void stopFor(Throwable cause) {
-        stopped = true;
-        JvmErrors.rethrow(cause);
-        listener.failed(ApplyFaults.internalError(group, cause));
-        log.error(LOG, "{}: internal error while applying entries", group, cause);
-    }
-
-    private void applyNow(Batch batch, int from) {
-        if (closed) {
-            return;
-        }
-        try {
-            applyAll(batch, from);
-        } catch (Throwable e) {
-            stopFor(e);
-        }
-        if (stopped) {
-            failAsUnknown(batch.waiting);
-        }
-    }
-
-    private void applyAll(Batch batch, int from) {
-        List<Entry> entries = batch.entries;
-        long first = entries.get(from).index();
-        if (nextIndex != 0 && first != nextIndex) {
-            throw new IllegalStateException(
-                    "received entry " + first + ", but expected entry " + nextIndex);
-        }
-        nextIndex = entries.get(entries.size() - 1).index() + 1;
-        long startNanos = clock.nanoTime();
-        int fastEntries = 0;
-        int runEnd = -1;
-        for (int i = from; i < entries.size() && !stopped; i++) {
-            Proposal proposal = batch.waiting.length == 0 ? null : batch.waiting[i];
-            boolean pauses =
-                    proposal != null
-                            && load.resultSize().bytes() > 0
-                            && pacer.shouldPause(proposal.completion.receiver());
-            if (durable != null
-                    && i > from
-                    && (pauses || uncommittedResultBytes >= MAX_UNCOMMITTED_RESULT_BYTES)) {
-                startNanos = commitMeasured(durable, entries.get(i - 1).position(), startNanos);
-            }
-            if (stopped) {
-                return;
-            }
-            if (pauses) {
-                int next = i;
-                nextIndex = entries.get(next).index();
-                pacer.pause(() -> applyNow(batch, next));
-                return;
-            }
-            batch.current = i;
-            if (i > runEnd && fastEntries >= RUN_ENTRIES && mayStartRun()) {
-                runEnd = Math.min(i + RUN_ENTRIES, entries.size()) - 1;
-                Proposal.releaseBytes(batch.waiting, i, runEnd + 1);
-            }
-            int commands = untimedCommands;
-            applyEntry(entries.get(i), proposal, batch);
-            if (untimedCommands > commands) {
-                load.ran();
-            }
-            if (i >= runEnd) {
-                long endNanos = recordCost(startNanos);
-                fastEntries = endNanos - startNanos < FAST_NANOS ? fastEntries + 1 : 0;
-                startNanos = endNanos;
-            }
-            load.reached(entries.get(i).index());
-            appliedIndex = stopped ? appliedIndex : Math.max(appliedIndex, entries.get(i).index());
-        }
-        if (durable != null && !stopped) {
-            startNanos =
-                    commitMeasured(durable, entries.get(entries.size() - 1).position(), startNanos);
-        }
-        if (!stopped) {
-            publishSessions();
-            events.applied(appliedIndex);
-            Entry last = entries.get(entries.size() - 1);
-            listener.applied(last.index());
-            ScheduleReader reader = schedule;
-            if (reader != null) {
-                reader.applied(machine, last.term(), startNanos);
-            }
-        }
-    }
-
-    /** Returns whether neither a commit nor a pause is likely to interrupt a run of entries. */
-    private boolean mayStartRun() {
-        return durable == null && load.resultSize().bytes() == 0;
-    }
-
-    private void publishSessions() {
-        hasSessions = state.sessions() > 0;
-        if (sessionMemory != null) {
-            sessionMemory.update(state.sessionBytes(), state.sessionQuotaBytes());
-            if (durable != null && durable.takeSnapshotDue(sessionMemory.noteIntervalBytes())) {
-                requestSnapshot.run();
-            }
-        }
-    }
-
-    /** Commits, and returns when that ended. */
-    private long commitMeasured(DurableMachineState durable, LogPosition last, long startNanos) {
-        load.longStepStarted(startNanos);
-        commit(durable, last);
-        long endNanos = clock.nanoTime();
-        load.committed(endNanos - startNanos);
-        load.progressed(endNanos);
-        return endNanos;
-    }
-
-    /** Records the time of the untimed entries, with their callbacks, and returns the time. */
-    private long recordCost(long startNanos) {
-        long now = clock.nanoTime();
-        if (untimedCommands > 0) {
-            load.applied(now - startNanos, untimedCommands, now);
-            untimedCommands = 0;
-        } else {
-            load.progressed(now);
-        }
-        return now;
-    }
-
-    private void applyMeasured(Batch batch) {
-        long startNanos = clock.nanoTime();
-        applyNow(batch, 0);
-        metrics.applied(
-                group,
-                startNanos - batch.submittedNanos,
-                clock.nanoTime() - startNanos,
-                batch.entries.size());
-    }
-
-    private Payload runMachine(Entry entry, Payload command) {
-        if (durable != null && durable.holds(entry.index())) {
-            return durable.replayResult(entry);
-        }
-        untimedCommands++;
-        Payload result = orEmpty(collector.apply(machine, commandOf(entry, command)));
-        if (durable != null) {
-            durable.recordResult(entry, result);
-        }
-        return result;
-    }
-
-    /**
-     * Runs a command whose result is not needed, as on a follower. The result does not leave this
-     * method, so the JIT compiler can omit its allocation.
-     */
-    private void runAndDiscard(Entry entry) {
-        untimedCommands++;
-        int size = orEmpty(collector.apply(machine, commandOf(entry, entry.payload()))).size();
-        load.resultSize().record(size);
-    }
-
-    private static Command commandOf(Entry entry, Payload payload) {
-        // Java 17's escape analysis removes both objects only if the inner one is created first.
-        LogPosition position = entry.position();
-        long timestampMillis = entry.timestampMillis();
-        return new Command(position, timestampMillis, payload);
-    }
-
-    /**
-     * Treats a null result from the state machine as empty, so that the request still completes.
-     */
-    private static Payload orEmpty(@Nullable Payload result) {
-        return result == null ? Payload.EMPTY : result;
-    }
-
-    /**
-     * Commits the batch before completing its proposals, so that a later query sees their effects.
-     */
-    private void commit(DurableMachineState durable, LogPosition last) {
-        try {
-            durable.commit(last);
-        } catch (Throwable e) {
-            stopped = true;
-            JvmErrors.rethrowOutOfMemory(e);
-            log.error(LOG, "{}: the state machine failed to commit up to {}", group, last, e);
-            listener.failed(ApplyFaults.notCommitted(group, last, e));
-            return;
-        }
-        collector.flushTo(events);
-        uncommitted.forEach(Runnable::run);
-        uncommitted.clear();
-        uncommittedResultBytes = 0;
-    }
-
-    private void applyEntry(
-            Entry entry, @Nullable Proposal proposal, UnaryOperator<Payload> machineAtCurrent) {
-        Payload result;
-        try {
-            if (durable != null) {
-                durable.clearObsolete();
-            }
-            if (proposal == null && durable == null && entry.kind() == EntryKind.COMMAND) {
-                state.advanceTo(entry);
-                runAndDiscard(entry);
-                result = null;
-            } else {
-                result = state.apply(entry, machineAtCurrent);
-            }
-            // A durable state that is already past this entry cannot supply its hash.
-            if (entry.kind() == EntryKind.COMPARE_STATE
-                    && (durable == null || !durable.holds(entry.index()))) {
-                load.longStepStarted(clock.nanoTime());
-                if (hashing != null && entry.payload().size() > 0) {
-                    hashing.request();
-                } else {
-                    listener.hashed(state.hash(machine.stateHash()));
-                }
-            }
-        } catch (Throwable e) {
-            stopped = true;
-            JvmErrors.rethrowOutOfMemory(e);
-            log.error(LOG, "{}: the state machine threw at {}", group, entry.position(), e);
-            listener.failed(ApplyFaults.machineThrew(group, entry.position(), e));
-            return;
-        }
-        if (durable == null) {
-            collector.flushTo(events);
-        }
-        if (result != null) {
-            load.resultSize().record(result.size());
-            // Followers hold the results of session commands too, for the notes.
-            if (durable != null
-                    && (proposal != null || entry.kind() == EntryKind.SESSION_COMMAND)) {
-                uncommittedResultBytes += result.size();
-            }
-            if (proposal != null) {
-                deliver(proposal, entry.index(), result);
-            }
-        }
-    }
-
-    private void deliver(Proposal proposal, long index, Payload result) {
-        if (pacer.mustDrop(proposal.completion.receiver(), result.size())) {
-            OutcomeUnknown cause = ResultReceiver.dropped(index, result.size());
-            if (durable == null) {
-                proposal.completion.unknown(cause);
-            } else {
-                uncommitted.add(() -> proposal.completion.unknown(cause));
-            }
-        } else if (durable == null) {
-            proposal.applied(index, result);
-        } else {
-            uncommitted.add(() -> proposal.applied(index, result));
-        }
-    }
-
-    /** Tells {@code then}, on the apply thread, whether the sessions need an expiry entry. */
-    void checkIdleSessions(long entryMillis, long idleMillis, Consumer<Boolean> then) {
-        applyQueue.execute(
-                () -> then.accept(!stopped && state.needsExpiry(entryMillis, idleMillis)));
-    }
-
-    /** Sets the reader that follows each batch from now on, or removes it. Thread-safe. */
-    public void followSchedule(@Nullable ScheduleReader reader) {
-        schedule = reader;
-    }
-
-    /** Makes the reader report once the batches enqueued so far are applied. */
-    public void readSchedule() {
-        ScheduleReader reader = schedule;
-        applyQueue.execute(
-                () -> {
-                    if (reader != null && !stopped && !closed) {
-                        reader.refresh(machine);
-                    }
-                });
-    }
-
-    /** Returns whether a session was open after the last applied batch. Thread-safe. */
-    boolean hasSessions() {
-        return hasSessions;
-    }
-
-    private void failAsUnknown(@Nullable Proposal[] waiting) {
-        for (Proposal proposal : waiting) {
-            if (proposal != null) {
-                proposal.completion.unknown(
-                        new OutcomeUnknown(
-                                "the command is committed, but the state machine of group "
-                                        + group
-                                        + " has stopped on this replica"));
-            }
-        }
     }
 }

@@ -62,8 +62,8 @@ public final class ApplyQueue implements Executor {
 
     private int dueTurn;
 
-    /** The task that precedes all others after a pause. */
-    private @Nullable Runnable interrupted;
+    /** The task that has more steps, which precede all other tasks. */
+    private @Nullable Task unfinished;
 
     /** Set from the request for a pause to the end of that turn. */
     private @Nullable Consumer<Runnable> pauseTimer;
@@ -76,6 +76,11 @@ public final class ApplyQueue implements Executor {
     /** A task that is its own queue node. It is enqueued once. */
     abstract static class Task implements Runnable {
         private @Nullable Task next;
+
+        /** Returns whether {@link #run} must be called again. The turn may end in between. */
+        boolean hasMoreSteps() {
+            return false;
+        }
     }
 
     private static final class PlainTask extends Task {
@@ -143,7 +148,7 @@ public final class ApplyQueue implements Executor {
     }
 
     private synchronized boolean staysDue() {
-        isDue = first != null;
+        isDue = first != null || unfinished != null;
         return isDue;
     }
 
@@ -170,13 +175,11 @@ public final class ApplyQueue implements Executor {
     }
 
     /**
-     * Frees the thread for other groups once the calling task returns.
+     * Frees the thread for other groups once the running step returns.
      *
-     * @param rest runs before all queued tasks when the pause ends
      * @param timer receives the action that ends the pause
      */
-    void pause(Runnable rest, Consumer<Runnable> timer) {
-        interrupted = rest;
+    void pause(Consumer<Runnable> timer) {
         pauseTimer = timer;
     }
 
@@ -204,13 +207,18 @@ public final class ApplyQueue implements Executor {
             long startNanos = clock.nanoTime();
             long tookNanos = 0;
             load.turnStarted(startNanos - dueNanos, scheduler.turns() - dueTurn, startNanos);
-            for (int i = 0; i < MAX_TASKS_PER_TURN; i++) {
-                Runnable task = interrupted == null ? poll() : interrupted;
-                interrupted = null;
+            int tasks = 0;
+            while (tasks < MAX_TASKS_PER_TURN) {
+                Task task = unfinished == null ? poll() : unfinished;
                 if (task == null) {
                     break;
                 }
-                task.run();
+                try {
+                    task.run();
+                } finally {
+                    unfinished = task.hasMoreSteps() ? task : null;
+                }
+                tasks += unfinished == null ? 1 : 0;
                 tookNanos = clock.nanoTime() - startNanos;
                 if (tookNanos >= TURN_NANOS || pauseTimer != null) {
                     break;

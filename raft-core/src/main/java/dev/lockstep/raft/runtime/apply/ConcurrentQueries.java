@@ -37,9 +37,9 @@ final class ConcurrentQueries {
     private final QueryLoops.Share threads;
     private final Executor applyQueue;
     private final Clock clock;
-    private final Consumer<PendingRead> prepareAgain;
+    private final Consumer<PendingRead<?>> prepareAgain;
     private final CostEstimate cost = new CostEstimate();
-    private final ArrayDeque<PendingRead> waiting = new ArrayDeque<>();
+    private final ArrayDeque<PendingRead<?>> waiting = new ArrayDeque<>();
     private final ResultSize resultSize;
     private int running;
 
@@ -52,7 +52,7 @@ final class ConcurrentQueries {
             Executor applyQueue,
             Clock clock,
             ResultSize resultSize,
-            Consumer<PendingRead> prepareAgain) {
+            Consumer<PendingRead<?>> prepareAgain) {
         this.group = group;
         this.threads = threads;
         this.applyQueue = applyQueue;
@@ -75,8 +75,8 @@ final class ConcurrentQueries {
     }
 
     /** Takes ownership of a query that was prepared at the given index. */
-    void submit(PendingRead read, long index, PreparedQuery<Payload> query) {
-        lastQuestion = read.query;
+    void submit(PendingRead<?> read, long index, PreparedQuery<Payload> query) {
+        lastQuestion = read.query();
         if (running == threads.limit()) {
             close(query);
             enqueue(read);
@@ -92,7 +92,7 @@ final class ConcurrentQueries {
     }
 
     /** Holds a read until a thread is free, or rejects it. */
-    void enqueue(PendingRead read) {
+    void enqueue(PendingRead<?> read) {
         while (!waiting.isEmpty() && waiting.getFirst().isDone()) {
             waiting.removeFirst();
         }
@@ -110,19 +110,19 @@ final class ConcurrentQueries {
         return (waiting.size() / threads.limit() + 1L) * cost.nanos(nowNanos);
     }
 
-    private Overloaded rejection(PendingRead read, long nowNanos) {
+    private Overloaded rejection(PendingRead<?> read, long nowNanos) {
         long waitNanos = waitNanos(nowNanos);
         return QueryBacklog.overloaded(read, waitNanos == 0 ? Long.MAX_VALUE : waitNanos);
     }
 
     /** Runs on a query thread. */
-    private void run(PendingRead read, long index, PreparedQuery<Payload> query) {
+    private void run(PendingRead<?> read, long index, PreparedQuery<Payload> query) {
         long startNanos = clock.nanoTime();
         Payload result = read.isDone() ? null : evaluate(read, query);
         long nanos = clock.nanoTime() - startNanos;
         long bytes =
                 result == null || result.size() <= ResultAccount.SMALL_BYTES ? 0 : result.size();
-        ResultAccount account = read.receiver().account();
+        ResultAccount account = read.account();
         if (bytes > 0) {
             account.charge(bytes);
         }
@@ -145,14 +145,14 @@ final class ConcurrentQueries {
     }
 
     /** Returns the result, or null after failing the read. */
-    private @Nullable Payload evaluate(PendingRead read, PreparedQuery<Payload> query) {
+    private @Nullable Payload evaluate(PendingRead<?> read, PreparedQuery<Payload> query) {
         long expectedBytes = resultSize.bytes();
-        if (!read.receiver().hasRoom(expectedBytes)) {
+        if (!read.hasRoom(expectedBytes)) {
             read.fail(ResultAccount.refusal());
             return null;
         }
         // Many threads may be building results at once.
-        ResultAccount account = read.receiver().account();
+        ResultAccount account = read.account();
         account.charge(expectedBytes);
         try {
             return Objects.requireNonNullElse(query.run(), Payload.EMPTY).compact();
@@ -166,7 +166,7 @@ final class ConcurrentQueries {
 
     private void startWaiting() {
         while (running < threads.limit() && !waiting.isEmpty()) {
-            PendingRead read = waiting.removeFirst();
+            PendingRead<?> read = waiting.removeFirst();
             if (read.isDone()) {
                 continue;
             }

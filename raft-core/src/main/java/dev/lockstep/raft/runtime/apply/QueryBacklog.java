@@ -26,9 +26,9 @@ final class QueryBacklog {
     private final Executor applyQueue;
     private final Clock clock;
     private final ApplyLoad load;
-    private final Consumer<PendingRead> query;
+    private final Consumer<PendingRead<?>> query;
     private final CostEstimate cost = new CostEstimate();
-    private final ArrayDeque<PendingRead> deferred = new ArrayDeque<>(1);
+    private final ArrayDeque<PendingRead<?>> deferred = new ArrayDeque<>(1);
     private boolean scheduled;
     private long usedNanos;
     private long lastEndNanos;
@@ -36,7 +36,7 @@ final class QueryBacklog {
     /** Time that other tasks had the thread, and that is not yet charged to queries. */
     private long waitedNanos;
 
-    QueryBacklog(Executor applyQueue, Clock clock, ApplyLoad load, Consumer<PendingRead> query) {
+    QueryBacklog(Executor applyQueue, Clock clock, ApplyLoad load, Consumer<PendingRead<?>> query) {
         this.applyQueue = applyQueue;
         this.clock = clock;
         this.load = load;
@@ -44,11 +44,11 @@ final class QueryBacklog {
     }
 
     /** Runs a retained read now or later, and then releases it. */
-    void submit(PendingRead read) {
+    void submit(PendingRead<?> read) {
         if (deferred.isEmpty() && read.startNanos - lastEndNanos > 0) {
             usedNanos = 0; // it did not wait for another query
         }
-        if (read.query == null || (deferred.isEmpty() && usedNanos < SLICE_NANOS)) {
+        if (read.query() == null || (deferred.isEmpty() && usedNanos < SLICE_NANOS)) {
             run(read);
         } else {
             deferred.addLast(read);
@@ -70,7 +70,7 @@ final class QueryBacklog {
         try {
             rejectExcess(clock.nanoTime());
             while (!deferred.isEmpty() && usedNanos < SLICE_NANOS) {
-                PendingRead first = deferred.removeFirst();
+                PendingRead<?> first = deferred.removeFirst();
                 long now = clock.nanoTime();
                 if (START_MARGIN * cost.nanos(now) > first.deadlineNanos - now) {
                     first.fail(rejection(first, now));
@@ -88,7 +88,7 @@ final class QueryBacklog {
         long costNanos = cost.nanos(nowNanos);
         Overloaded cause = null;
         while (!deferred.isEmpty()) {
-            PendingRead last = deferred.getLast();
+            PendingRead<?> last = deferred.getLast();
             long waitNanos = deferred.size() * costNanos;
             if (CostEstimate.withMargin(waitNanos) <= Math.max(0, last.deadlineNanos - nowNanos)) {
                 return;
@@ -99,11 +99,11 @@ final class QueryBacklog {
         }
     }
 
-    private Overloaded rejection(PendingRead read, long nowNanos) {
+    private Overloaded rejection(PendingRead<?> read, long nowNanos) {
         return overloaded(read, (deferred.size() + 1L) * cost.nanos(nowNanos));
     }
 
-    static Overloaded overloaded(PendingRead read, long waitNanos) {
+    static Overloaded overloaded(PendingRead<?> read, long waitNanos) {
         Duration retryAfter =
                 Duration.ofNanos(Math.min(waitNanos, read.deadlineNanos - read.startNanos) / 2);
         return new Overloaded(
@@ -113,7 +113,7 @@ final class QueryBacklog {
                 retryAfter);
     }
 
-    private void run(PendingRead read) {
+    private void run(PendingRead<?> read) {
         try {
             if (read.isDone()) {
                 return;

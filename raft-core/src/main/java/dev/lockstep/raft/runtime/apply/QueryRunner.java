@@ -10,19 +10,19 @@ import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.ResultAccount;
 import dev.lockstep.raft.spi.StateMachine;
+import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Runs queries on a group's apply queue, so that each sees all entries submitted before it. */
-public final class QueryRunner {
+final class QueryRunner {
     private final GroupId group;
     private final StateMachine machine;
     private final @Nullable DurableMachineState durable;
-    private final Executor applyQueue;
-    private final ApplyLoad load;
+    private final ApplyQueue applyQueue;
     private final Applier applier;
-    private final QueryLoops.Share queryThreads;
+
     private final Clock clock;
 
     private final ResultSize resultSize = new ResultSize();
@@ -40,43 +40,68 @@ public final class QueryRunner {
             GroupId group,
             StateMachine machine,
             @Nullable DurableMachineState durable,
-            Executor applyQueue,
-            QueryLoops.Share queryThreads,
+            ApplyQueue applyQueue,
             Clock clock,
-            ApplyLoad load,
             Applier applier) {
         this.group = group;
         this.machine = machine;
         this.durable = durable;
         this.applyQueue = applyQueue;
         this.applier = applier;
-        this.queryThreads = queryThreads;
+
         this.clock = clock;
-        this.load = load;
     }
 
-    /** Enqueues a query. It is skipped if the read completes first. */
-    public void query(PendingRead read) {
-        if (read.retain()) {
-            applyQueue.execute(() -> run(read));
+    /** Enqueues reads as one task. A read is skipped if it completes first. */
+    void query(List<PendingRead<?>> reads) {
+        ReadBatch batch = new ReadBatch(reads.size());
+        for (PendingRead<?> read : reads) {
+            if (read.retain()) {
+                batch.reads.addLast(read);
+            }
+        }
+        if (batch.hasMoreSteps()) {
+            applyQueue.execute(batch);
         }
     }
 
-    private void run(PendingRead read) {
-        if (backlog != null) {
-            backlog.submit(read);
-        } else if (read.query == null) {
+    /** Runs one read per step, so that a large batch does not keep the thread from other groups. */
+    private final class ReadBatch extends ApplyQueue.Task {
+        final ArrayDeque<PendingRead<?>> reads;
+
+        ReadBatch(int size) {
+            reads = new ArrayDeque<>(size);
+        }
+
+        @Override
+        public void run() {
+            start(reads.removeFirst());
+        }
+
+        @Override
+        boolean hasMoreSteps() {
+            return !reads.isEmpty();
+        }
+    }
+
+    private void start(PendingRead<?> read) {
+        if (backlog == null && read.query() == null) {
             passBarrier(read);
-        } else {
+            return;
+        }
+        if (backlog == null) {
             backlog =
                     new QueryBacklog(
-                            applyQueue, clock, load, next -> queryNow(next, next.leaseCheck()));
-            backlog.submit(read);
+                            applyQueue,
+                            clock,
+                            applyQueue.load(),
+                            next -> queryNow(next, next.leaseCheck()));
         }
+        backlog.submit(read);
     }
 
     /** A barrier does not call the state machine, so it needs no backlog. */
-    private void passBarrier(PendingRead read) {
+    private void passBarrier(PendingRead<?> read) {
         try {
             if (!read.isDone()) {
                 queryNow(read, read.leaseCheck());
@@ -86,7 +111,7 @@ public final class QueryRunner {
         }
     }
 
-    private void queryNow(PendingRead read, @Nullable LeaseCheck check) {
+    private void queryNow(PendingRead<?> read, @Nullable LeaseCheck check) {
         if (applier.hasStopped()) {
             read.fail(
                     new NotDone(
@@ -103,8 +128,8 @@ public final class QueryRunner {
                                     + " was reset and has no state yet; read from another replica"));
             return;
         }
-        Payload question = read.query;
-        if (question != null && !read.receiver().hasRoom(resultSize.bytes())) {
+        Payload question = read.query();
+        if (question != null && !read.hasRoom(resultSize.bytes())) {
             read.fail(ResultAccount.refusal());
             return;
         }
@@ -113,10 +138,8 @@ public final class QueryRunner {
                     && concurrent != null
                     && !hasCheapQueries
                     && concurrent.shouldWait(question)) {
-                if (check == null || check.passes()) {
+                if (check == null || check.confirmOrRetry(read)) {
                     concurrent.enqueue(read);
-                } else {
-                    check.otherwise().run();
                 }
                 return;
             }
@@ -135,10 +158,8 @@ public final class QueryRunner {
                 hasCheapQueries = true;
                 resultSize.record(response.size());
             }
-            if (check == null || check.passes()) {
+            if (check == null || check.confirmOrRetry(read)) {
                 read.complete(applier.appliedIndex(), response);
-            } else {
-                check.otherwise().run();
             }
         } catch (Throwable e) {
             if (read.isDone()) {
@@ -152,22 +173,21 @@ public final class QueryRunner {
      * The captured state fixes the result, so a lease need not last while the query runs or waits.
      */
     private void submit(
-            PendingRead read, PreparedQuery<Payload> prepared, @Nullable LeaseCheck check) {
+            PendingRead<?> read, PreparedQuery<Payload> prepared, @Nullable LeaseCheck check) {
         if (concurrent == null) {
             concurrent =
                     new ConcurrentQueries(
                             group,
-                            queryThreads,
+                            applyQueue.queryThreads(),
                             applyQueue,
                             clock,
                             resultSize,
                             waiting -> queryNow(waiting, null));
         }
-        if (check == null || check.passes()) {
+        if (check == null || check.confirmOrRetry(read)) {
             concurrent.submit(read, applier.appliedIndex(), prepared);
         } else {
             concurrent.close(prepared);
-            check.otherwise().run();
         }
     }
 }

@@ -6,9 +6,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.backup.BackupStream;
-import dev.lockstep.raft.runtime.request.ClientFuture;
 import dev.lockstep.raft.runtime.request.DerivedCall;
-import dev.lockstep.raft.runtime.request.PendingCall;
 import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.runtime.snapshot.BackupRequest;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -31,10 +29,18 @@ record BackupCall<T>(
                                     + " and has no state; take the backup on another host"));
             return;
         }
-        PendingCall<Long> call = PendingCall.readOnly(group, PendingCall.Route.CORE_APPLY);
-        call.bypassCallbackExecutor();
+        PendingRead<Long> barrier =
+                new PendingRead<>(
+                        group.callbacks(),
+                        group,
+                        (index, response) -> index,
+                        null,
+                        group.clock().nanoTime(),
+                        deadlineNanos,
+                        group.pendingBytes());
+        barrier.bypassCallbackExecutor();
         DerivedCall.whenComplete(
-                call.future(),
+                barrier.future(),
                 waiter.future(),
                 (index, cause) -> {
                     if (cause == null) {
@@ -44,13 +50,6 @@ record BackupCall<T>(
                         waiter.fail((RaftException) cause);
                     }
                 });
-        PendingRead barrier =
-                new PendingRead(
-                        null,
-                        group.clock().nanoTime(),
-                        deadlineNanos,
-                        new ClientFuture<>(call, (index, response) -> index),
-                        group.pendingBytes());
         group.admission().accept(barrier.weightBytes());
         replica.requests().read(barrier, ReadLevel.LINEARIZABLE);
     }

@@ -3,9 +3,9 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.loop.Callbacks;
-import dev.lockstep.raft.runtime.request.ClientFuture;
 import dev.lockstep.raft.runtime.request.PendingBytes;
-import dev.lockstep.raft.runtime.request.PendingCall;
+import dev.lockstep.raft.runtime.request.PendingRead;
+import dev.lockstep.raft.spi.ReadLevel;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -51,16 +51,24 @@ public final class CatchUpCheck {
         }
         // The barrier bypasses the application's executor, and does not count as pending work that
         // would delay close().
-        ClientFuture<Long> ready =
-                new ClientFuture<>(
-                        new PendingCall<>(new Callbacks(Runnable::run, null), null), this::reached);
+        PendingRead<Long> barrier =
+                new PendingRead<>(
+                        new Callbacks(Runnable::run, null),
+                        null,
+                        this::reached,
+                        null,
+                        group.clock().nanoTime(),
+                        Long.MAX_VALUE,
+                        new PendingBytes(new LongAdder()));
         CompletableFuture<Long> unused =
-                ready.future().whenComplete((index, failure) -> retryAfter(failure));
-        group.barrier(ready, new PendingBytes(new LongAdder()));
+                group.start(barrier, ReadLevel.LINEARIZABLE)
+                        .whenComplete((index, failure) -> ended(failure));
     }
 
-    private void retryAfter(@Nullable Throwable failure) {
-        if (failure != null && group.lifecycle().rejection() == null) {
+    private void ended(@Nullable Throwable failure) {
+        if (failure == null) {
+            group.turn().post(() -> {}); // an idle group would keep the barrier until its next turn
+        } else if (group.lifecycle().rejection() == null) {
             group.coreLoop().after(group.options().heartbeatInterval().toNanos(), this::check);
         }
     }

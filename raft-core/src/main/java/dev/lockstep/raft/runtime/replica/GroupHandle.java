@@ -21,7 +21,6 @@ import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.monitor.ProposalMeter;
-import dev.lockstep.raft.runtime.request.ClientFuture;
 import dev.lockstep.raft.runtime.request.Completion;
 import dev.lockstep.raft.runtime.request.DrainRate;
 import dev.lockstep.raft.runtime.request.KeepAliveMachine;
@@ -30,6 +29,7 @@ import dev.lockstep.raft.runtime.request.PendingCall;
 import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.request.ProposalCall;
+import dev.lockstep.raft.runtime.request.ResultMapper;
 import dev.lockstep.raft.runtime.request.SessionCompletion;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.spi.Clock;
@@ -224,11 +224,7 @@ public final class GroupHandle implements PendingCall.Group {
     }
 
     private <T> CompletableFuture<T> propose(
-            Payload command,
-            ClientFuture.Mapper<T> mapper,
-            long stream,
-            long position,
-            long after) {
+            Payload command, ResultMapper<T> mapper, long stream, long position, long after) {
         NotDone refusal = invalid(command);
         if (refusal == null) {
             refusal = refusalOfProposal(EntryKind.COMMAND, command);
@@ -389,16 +385,8 @@ public final class GroupHandle implements PendingCall.Group {
         leader.requests().propose(proposal);
     }
 
-    <T> ProposalCall<T> proposalCall(ClientFuture.Mapper<T> mapper) {
+    <T> ProposalCall<T> proposalCall(ResultMapper<T> mapper) {
         return new ProposalCall<>(this, mapper, meter());
-    }
-
-    private <T> ClientFuture<T> readFuture(ReadLevel level, ClientFuture.Mapper<T> mapper) {
-        PendingCall<T> call = PendingCall.readOnly(this, PendingCall.Route.CORE_APPLY);
-        if (level.equals(ReadLevel.LINEARIZABLE)) {
-            call.needsQuorum();
-        }
-        return new ClientFuture<>(call, mapper);
     }
 
     @Nullable ProposalMeter meter() {
@@ -444,7 +432,7 @@ public final class GroupHandle implements PendingCall.Group {
 
     /** Starts a read. Without a query, it only obtains the index. */
     private <T> CompletableFuture<T> read(
-            @Nullable Payload query, ReadLevel level, ClientFuture.Mapper<T> mapper) {
+            @Nullable Payload query, ReadLevel level, ResultMapper<T> mapper) {
         return read(query, null, level, mapper);
     }
 
@@ -452,7 +440,7 @@ public final class GroupHandle implements PendingCall.Group {
             @Nullable Payload query,
             @Nullable Function<AppliedState, Payload> inspection,
             ReadLevel level,
-            ClientFuture.Mapper<T> mapper) {
+            ResultMapper<T> mapper) {
         Payload counted = query == null ? Payload.EMPTY : query;
         NotDone refusal = tooLarge(counted);
         if (refusal == null) {
@@ -464,18 +452,39 @@ public final class GroupHandle implements PendingCall.Group {
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
         }
-        ClientFuture<T> response = readFuture(level, mapper);
         long now = loop.clock().nanoTime();
-        PendingRead read =
-                new PendingRead(
+        PendingRead<T> read =
+                new PendingRead<>(
+                        callbacks,
+                        this,
+                        mapper,
                         query == null ? null : query.compact(),
                         now,
                         now + options.proposalTimeout().toNanos(),
-                        response,
                         pendingBytes);
         read.inspecting(inspection);
-        lifecycle.submit(true, open -> open.requests().read(read, level), read::fail);
-        return response.future();
+        return start(read, level);
+    }
+
+    /** Posts a read to the replica, and returns its future. */
+    <T> CompletableFuture<T> start(PendingRead<T> read, ReadLevel level) {
+        CompletableFuture<T> future = read.future();
+        if (level.equals(ReadLevel.LINEARIZABLE)) {
+            read.needsQuorum();
+        }
+        lifecycle.submit(
+                lifecycle.new Request(read.deadlineNanos != Long.MAX_VALUE) {
+                    @Override
+                    void start(Replica open) {
+                        open.requests().read(read, level);
+                    }
+
+                    @Override
+                    void fail(NotDone cause) {
+                        read.fail(cause);
+                    }
+                });
+        return future;
     }
 
     /**
@@ -491,23 +500,16 @@ public final class GroupHandle implements PendingCall.Group {
         if (overloaded != null) {
             return CompletableFuture.failedFuture(overloaded);
         }
-        ClientFuture<Long> ready = readFuture(ReadLevel.LINEARIZABLE, catchUp::reached);
+        long now = loop.clock().nanoTime();
+        PendingRead<Long> barrier =
+                new PendingRead<>(
+                        callbacks, this, catchUp::reached, null, now, Long.MAX_VALUE, pendingBytes);
         if (appliesKeepAlives) {
-            ready.avoidApplyThread(); // applications start their own work from this future
+            barrier.avoidApplyThread(); // applications start their own work from this future
         }
-        barrier(ready, pendingBytes);
-        admission.accept(Entry.OVERHEAD_BYTES);
-        return ready.future();
-    }
-
-    /** Starts a linearizable read that has no query and no deadline. */
-    void barrier(ClientFuture<Long> ready, PendingBytes counted) {
-        PendingRead barrier =
-                new PendingRead(null, loop.clock().nanoTime(), Long.MAX_VALUE, ready, counted);
-        lifecycle.submit(
-                false,
-                open -> open.requests().read(barrier, ReadLevel.LINEARIZABLE),
-                barrier::fail);
+        CompletableFuture<Long> ready = start(barrier, ReadLevel.LINEARIZABLE);
+        admission.accept(barrier.weightBytes());
+        return ready;
     }
 
     EventFeed events() {

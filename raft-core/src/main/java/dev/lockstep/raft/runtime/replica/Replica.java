@@ -204,9 +204,7 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
                         machine,
                         durable,
                         handle.applyQueue(),
-                        handle.applyQueue().queryThreads(),
                         new ResultPacer(handle.applyQueue(), loop.timer, loop.clock()),
-                        handle.applyQueue().load(),
                         handle.events(),
                         applyTracker,
                         loop.clock(),
@@ -402,9 +400,9 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         handle.applyQueue().enqueue(applier.batch(entries, waiting));
     }
 
-    /** Queues a read after the entries submitted so far. */
-    void query(PendingRead read) {
-        applier.query(read);
+    /** Queues reads after the entries submitted so far. */
+    void query(List<PendingRead<?>> reads) {
+        applier.query(reads);
     }
 
     /** Bounds the results that the state machine's sessions keep. */

@@ -25,6 +25,7 @@ import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyFields;
 import dev.lockstep.raft.runtime.request.ReplyGrace;
 import dev.lockstep.raft.spi.ReadLevel;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -89,8 +90,8 @@ final class ReplicaRequests {
         handle.turn().schedule();
     }
 
-    void read(PendingRead read, ReadLevel level) {
-        if (core.self().isWitness() && read.query == null) {
+    void read(PendingRead<?> read, ReadLevel level) {
+        if (core.self().isWitness() && read.query() == null) {
             read.routed(PendingCall.Route.CORE_COMPLETION);
             Waiter<NodeId> known = new Waiter<>(handle.callbacks().completionLoop());
             CompletableFuture<NodeId> unusedEnd =
@@ -120,10 +121,10 @@ final class ReplicaRequests {
         // A halted replica still serves local reads, unless its state may have diverged.
         if (level instanceof ReadLevel.Local && !core.isDistrusted()) {
             reads().running(read);
-            replica.query(read);
+            replica.query(List.of(read));
         } else {
             reads().add(read, level);
-            if (read.query == null) {
+            if (read.query() == null) {
                 warnIfStillWaiting();
             }
             replica.failIfHalted();
@@ -257,18 +258,13 @@ final class ReplicaRequests {
 
     void readReady(Effect.ReadReady effect) {
         Lease lease = effect.lease();
-        reads().ready(
-                        effect.id(),
-                        effect.index(),
-                        read ->
-                                lease == null
-                                        ? null
-                                        : new LeaseCheck(
-                                                lease, handle.clock(), retryWithQuorum(read)));
+        LeaseCheck check =
+                lease == null ? null : new LeaseCheck(lease, handle.clock(), this::retryWithQuorum);
+        reads().ready(effect.id(), effect.index(), check);
     }
 
-    private Runnable retryWithQuorum(PendingRead read) {
-        return () -> handle.turn().post(() -> read(read, ReadLevel.LINEARIZABLE));
+    private void retryWithQuorum(PendingRead<?> read) {
+        handle.turn().post(() -> read(read, ReadLevel.LINEARIZABLE));
     }
 
     void readRefused(Effect.ReadRefused effect) {

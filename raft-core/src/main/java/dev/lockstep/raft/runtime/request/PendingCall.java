@@ -123,7 +123,7 @@ public class PendingCall<T> implements GuardedFuture.Call, OpenCalls.Call, Resul
         this(callbacks, core, null, Route.CORE_COMPLETION, false);
     }
 
-    private PendingCall(
+    PendingCall(
             Callbacks callbacks,
             @Nullable CoreScheduler core,
             @Nullable Group group,
@@ -257,7 +257,7 @@ public class PendingCall<T> implements GuardedFuture.Call, OpenCalls.Call, Resul
     }
 
     /** Delivers a result through the completion loop, even if the host has no executor. */
-    void avoidApplyThread() {
+    public void avoidApplyThread() {
         avoidsApplyThread = true;
     }
 

@@ -4,59 +4,74 @@ import dev.lockstep.raft.applied.AppliedState;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.spi.ResultAccount;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
+import dev.lockstep.raft.runtime.loop.Callbacks;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read in flight. Several threads may complete it; the first wins. Its bytes stay counted until
- * it has both completed and left the apply queue, so that expired reads cannot pile up while a
- * state machine is stuck.
+ * A read in flight, which is also its client's call and the task that delivers its result. Several
+ * threads may complete it; the first wins. Its bytes stay counted until it has both completed and
+ * left the apply queue, so that expired reads cannot pile up while a state machine is stuck.
+ *
+ * <p>Take the {@link #future} before the read starts: the call forgets it after a large result.
  */
-public final class PendingRead {
-    /** The query, or null for a barrier that only waits for the state machine. */
-    public final @Nullable Payload query;
+public final class PendingRead<T> extends PendingCall<T> implements Runnable {
+    private static final VarHandle HOLDS = field(MethodHandles.lookup(), "holds", int.class);
+
+    private static final int INCOMPLETE = 1;
+    private static final int QUEUED = 2;
 
     public final long startNanos;
     public final long deadlineNanos;
 
-    private @Nullable Function<AppliedState, Payload> inspection;
+    private final ResultMapper<T> mapper;
+    private final PendingBytes pendingBytes;
+    private final int weightBytes;
 
-    /** The lease to recheck before delivering the result, or null. */
+    /** {@link #INCOMPLETE} until completion, plus {@link #QUEUED} per place on the apply queue. */
+    private volatile int holds = INCOMPLETE;
+
+    // The client's future keeps this object reachable, so these two are cleared with the bytes. A
+    // thread that sees null too early for its purpose finds that the read has already completed.
+    private @Nullable Payload query;
     private @Nullable LeaseCheck check;
 
+    private @Nullable Function<AppliedState, Payload> inspection;
     private boolean isConfirmed;
 
+    /** The result until it has been delivered. */
+    private @Nullable Payload result;
+
+    private long index;
+
     /**
-     * These two are replaced after a large result, which a read that is still queued must not keep
-     * reachable, and after a barrier, which stays queued in an idle group. Any thread may see
-     * either value.
+     * Creates a read. The caller adds its weight to {@code pendingBytes}; the read releases it.
+     *
+     * @param group null if the call involves none of a host's threads
+     * @param query null for a barrier, which only waits for the state machine
      */
-    private @Nullable ClientFuture<?> pending;
-
-    private ResultReceiver receiver;
-
-    private final PendingBytes pendingBytes;
-    private final AtomicBoolean ended = new AtomicBoolean();
-
-    /** A reference count: one until completion, plus one for each queued query task. */
-    private final AtomicInteger holders = new AtomicInteger(1);
-
-    /** Creates a read. The caller adds its weight to {@code pendingBytes}; the read releases it. */
     public PendingRead(
-            @Nullable Payload question,
+            Callbacks callbacks,
+            @Nullable Group group,
+            ResultMapper<T> mapper,
+            @Nullable Payload query,
             long startNanos,
             long deadlineNanos,
-            ClientFuture<?> caller,
             PendingBytes pendingBytes) {
-        this.query = question;
+        super(callbacks, group == null ? null : group.coreLoop(), group, Route.CORE_APPLY, true);
+        this.mapper = mapper;
+        this.query = query;
+        this.weightBytes = Entry.OVERHEAD_BYTES + (query == null ? 0 : query.size());
         this.startNanos = startNanos;
         this.deadlineNanos = deadlineNanos;
-        this.pending = caller;
-        this.receiver = caller.call();
         this.pendingBytes = pendingBytes;
+    }
+
+    /** Returns the query. It is null for a barrier, and may be null once the read has completed. */
+    public @Nullable Payload query() {
+        return query;
     }
 
     /** Makes a barrier return a part of Lockstep's own state. Called before the read starts. */
@@ -72,27 +87,17 @@ public final class PendingRead {
     /** Records that the leader has confirmed a read index. Called on the core loop. */
     public void confirmed(@Nullable LeaseCheck checkedAgain) {
         isConfirmed = true;
-        check = checkedAgain;
+        check = isDone() ? null : checkedAgain;
     }
 
     /** Starts an attempt, discarding any earlier confirmation. Called on the core loop. */
     void startAttempt() {
-        routed(PendingCall.Route.CORE_APPLY);
+        routed(Route.CORE_APPLY);
         isConfirmed = false;
         check = null;
     }
 
-    public void routed(PendingCall.Route route) {
-        ClientFuture<?> caller = pending;
-        if (caller != null) {
-            caller.call().routed(route);
-        }
-    }
-
-    public ResultReceiver receiver() {
-        return receiver;
-    }
-
+    /** Returns the lease to recheck before the result is delivered, or null. */
     public @Nullable LeaseCheck leaseCheck() {
         return check;
     }
@@ -102,73 +107,82 @@ public final class PendingRead {
     }
 
     public long weightBytes() {
-        return (long) Entry.OVERHEAD_BYTES + (query == null ? 0 : query.size());
+        return weightBytes;
     }
 
     public boolean isDone() {
-        return ended.get();
+        return (holds & INCOMPLETE) == 0;
     }
 
     /**
-     * Retains the read for a query task. If this succeeds, {@link #release} must follow.
+     * Retains the read for the apply queue. If this succeeds, {@link #release} must follow.
      *
      * @return false if the read has already completed
      */
     public boolean retain() {
-        int before = holders.get();
-        while (!isDone() && before > 0) {
-            if (holders.compareAndSet(before, before + 1)) {
-                routed(PendingCall.Route.APPLY);
+        for (int before = holds; (before & INCOMPLETE) != 0; before = holds) {
+            if (HOLDS.compareAndSet(this, before, before + QUEUED)) {
+                routed(Route.APPLY);
                 return true;
             }
-            before = holders.get();
         }
         return false;
     }
 
-    /** Releases one reference. */
+    /** Records that the read has left the apply queue. */
     public void release() {
-        if (holders.decrementAndGet() == 0) {
-            pendingBytes.add(-weightBytes());
+        if ((int) HOLDS.getAndAdd(this, -QUEUED) == QUEUED) {
+            free();
         }
     }
 
     /** Completes the read. Called on an apply thread or the completion loop. */
     public void complete(long index, Payload result) {
-        ClientFuture<?> caller = pending;
-        if (caller != null && end()) {
-            caller.call().deliverFromLoop(() -> caller.complete(index, result), result.size());
-            if (query == null || result.size() > ResultAccount.SMALL_BYTES) {
-                ResultAccount account = receiver.account();
-                receiver = () -> account;
-                pending = null;
-            }
+        if (end()) {
+            this.index = index;
+            this.result = result;
+            deliverFromLoop(this, result.size());
+        }
+    }
+
+    /** Completes the future with the result. Idempotent. */
+    @Override
+    public void run() {
+        Payload response = result;
+        if (response != null) {
+            complete(future(), mapper.of(index, response), response.size());
+            result = null;
         }
     }
 
     /** Fails the read. Thread-safe. */
     public void fail(NotDone cause) {
-        ClientFuture<?> caller = pending;
-        if (caller != null && end()) {
-            caller.call().deliver(() -> caller.fail(cause));
+        if (end()) {
+            deliver(() -> future().completeExceptionally(cause));
         }
     }
 
     /** Ends a read that has no deadline if its caller no longer waits, and returns whether so. */
     boolean endIfAbandoned() {
-        ClientFuture<?> caller = pending;
-        if (deadlineNanos != Long.MAX_VALUE || caller == null || !caller.future().isDone()) {
+        if (deadlineNanos != Long.MAX_VALUE || !future().isDone()) {
             return false;
         }
         end();
         return true;
     }
 
+    /** Returns whether this call is the first to end the read. */
     private boolean end() {
-        boolean first = ended.compareAndSet(false, true);
-        if (first) {
-            release();
+        int before = (int) HOLDS.getAndBitwiseAnd(this, ~INCOMPLETE);
+        if (before == INCOMPLETE) {
+            free();
         }
-        return first;
+        return (before & INCOMPLETE) != 0;
+    }
+
+    private void free() {
+        query = null;
+        check = null;
+        pendingBytes.add(-weightBytes);
     }
 }

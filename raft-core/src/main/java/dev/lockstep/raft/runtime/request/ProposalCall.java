@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Take the {@link #future} before the proposal starts: the call forgets it after a large result.
  */
 public class ProposalCall<T> extends PendingCall<T> implements Completion, Runnable {
-    private final ClientFuture.Mapper<T> mapper;
+    private final ResultMapper<T> mapper;
     private final @Nullable ProposalMeter meter;
 
     /** A thread that still sees false only repeats an outcome, which has no effect. */
@@ -30,7 +30,7 @@ public class ProposalCall<T> extends PendingCall<T> implements Completion, Runna
     private long index;
 
     /** Creates a call. The meter is null if the proposal is not measured. */
-    public ProposalCall(Group group, ClientFuture.Mapper<T> mapper, @Nullable ProposalMeter meter) {
+    public ProposalCall(Group group, ResultMapper<T> mapper, @Nullable ProposalMeter meter) {
         super(group, Route.CORE);
         this.mapper = mapper;
         this.meter = meter;
@@ -38,7 +38,7 @@ public class ProposalCall<T> extends PendingCall<T> implements Completion, Runna
     }
 
     /** Creates a call without a group. */
-    public ProposalCall(Callbacks callbacks, ClientFuture.Mapper<T> mapper) {
+    public ProposalCall(Callbacks callbacks, ResultMapper<T> mapper) {
         super(callbacks, null);
         this.mapper = mapper;
         this.meter = null;

@@ -13,7 +13,6 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,19 +34,19 @@ public final class Reads {
     private NavigableMap<Long, Request> requests = Collections.emptyNavigableMap();
 
     /** Reads by the index that must be submitted to the applier before they run. */
-    private NavigableMap<Long, List<PendingRead>> ready = Collections.emptyNavigableMap();
+    private NavigableMap<Long, List<PendingRead<?>>> ready = Collections.emptyNavigableMap();
 
     /**
      * Reads on the apply queue, oldest first. They must time out even if the state machine is
      * stuck.
      */
-    private @Nullable ArrayDeque<PendingRead> running;
+    private @Nullable ArrayDeque<PendingRead<?>> running;
 
     /** The size of {@link #running} at which all completed reads are removed from it. */
     private int sweepSize = MIN_SWEEP_SIZE;
 
-    private List<PendingRead> fresh = Collections.emptyList();
-    private List<PendingRead> freshByLease = Collections.emptyList();
+    private List<PendingRead<?>> fresh = Collections.emptyList();
+    private List<PendingRead<?>> freshByLease = Collections.emptyList();
     private long lastId;
 
     /** The index of the latest confirmed request, or -1. */
@@ -74,12 +73,12 @@ public final class Reads {
     private static final class Request {
         final long sinceNanos;
         final boolean byLease;
-        final List<PendingRead> reads;
+        final List<PendingRead<?>> reads;
 
         /** Whether its reads have been queued for a later request. */
         boolean retried;
 
-        Request(long sinceNanos, boolean byLease, List<PendingRead> reads) {
+        Request(long sinceNanos, boolean byLease, List<PendingRead<?>> reads) {
             this.sinceNanos = sinceNanos;
             this.byLease = byLease;
             this.reads = reads;
@@ -87,7 +86,7 @@ public final class Reads {
     }
 
     /** Adds a read of any level except {@link ReadLevel#LOCAL}. */
-    public void add(PendingRead read, ReadLevel level) {
+    public void add(PendingRead<?> read, ReadLevel level) {
         read.startAttempt(); // a read is added again if its lease expired
         deadlineNanos = Math.min(deadlineNanos, read.deadlineNanos);
         if (level instanceof ReadLevel.Sequential sequential) {
@@ -104,7 +103,7 @@ public final class Reads {
     }
 
     /** Returns the list to which reads that need a new request are added. */
-    private List<PendingRead> fresh(boolean byLease) {
+    private List<PendingRead<?>> fresh(boolean byLease) {
         if (byLease && freshByLease.isEmpty()) {
             freshByLease = new ArrayList<>();
         } else if (!byLease && fresh.isEmpty()) {
@@ -113,7 +112,7 @@ public final class Reads {
         return byLease ? freshByLease : fresh;
     }
 
-    private List<PendingRead> readyAt(long index) {
+    private List<PendingRead<?>> readyAt(long index) {
         if (ready.isEmpty()) {
             ready = new TreeMap<>();
         }
@@ -141,8 +140,8 @@ public final class Reads {
      * Makes one request for the new reads that need a quorum, and one for those that allow a lease.
      */
     public void requestIndex(long nowNanos, Consumer<Event.Read> core) {
-        List<PendingRead> confirmed = fresh;
-        List<PendingRead> byLease = freshByLease;
+        List<PendingRead<?>> confirmed = fresh;
+        List<PendingRead<?>> byLease = freshByLease;
         fresh = Collections.emptyList();
         freshByLease = Collections.emptyList();
         requestIndex(new Request(nowNanos, false, confirmed), core);
@@ -164,14 +163,14 @@ public final class Reads {
     /**
      * Lets a request's reads run once {@code index} is applied.
      *
-     * @param check supplies the lease check, if any, to run after each query
+     * @param check the lease to recheck after each query, or null
      */
-    public void ready(long id, long index, Function<PendingRead, @Nullable LeaseCheck> check) {
+    public void ready(long id, long index, @Nullable LeaseCheck check) {
         Request responded = removeRequest(id);
         if (responded != null) {
-            for (PendingRead read : responded.reads) {
+            for (PendingRead<?> read : responded.reads) {
                 if (!read.isConfirmed()) {
-                    read.confirmed(check.apply(read));
+                    read.confirmed(check);
                     readyAt(index).add(read);
                 }
             }
@@ -242,13 +241,13 @@ public final class Reads {
 
     /**
      * Submits the reads whose index is on the apply queue, so that they run after it is applied.
+     * The reads of one index are submitted together.
      */
-    public void run(long submittedIndex, Consumer<PendingRead> reader) {
+    public void run(long submittedIndex, Consumer<List<PendingRead<?>>> reader) {
         while (!ready.isEmpty() && ready.firstKey() <= submittedIndex) {
-            for (PendingRead read : ready.firstEntry().getValue()) {
-                running(read);
-                reader.accept(read);
-            }
+            List<PendingRead<?>> batch = ready.firstEntry().getValue();
+            batch.forEach(this::running);
+            reader.accept(batch);
             ready.pollFirstEntry(); // removed last, so that a failed submission is retried
             if (ready.isEmpty()) {
                 ready = Collections.emptyNavigableMap();
@@ -262,14 +261,14 @@ public final class Reads {
         }
     }
 
-    private static void removeLeadingDone(ArrayDeque<PendingRead> reads) {
+    private static void removeLeadingDone(ArrayDeque<PendingRead<?>> reads) {
         while (!reads.isEmpty() && reads.peekFirst().isDone()) {
             reads.removeFirst();
         }
     }
 
     /** Tracks the deadline of a read on the apply queue. */
-    public void running(PendingRead read) {
+    public void running(PendingRead<?> read) {
         if (running == null) {
             running = new ArrayDeque<>(1);
         }
@@ -294,7 +293,7 @@ public final class Reads {
     }
 
     /** Fails the reads whose deadline has passed. */
-    public void expire(long nowNanos, BiConsumer<PendingRead, NotDone> end) {
+    public void expire(long nowNanos, BiConsumer<PendingRead<?>, NotDone> end) {
         deadlineNanos = Long.MAX_VALUE;
         expireWaiting(nowNanos, end);
         if (running != null) {
@@ -304,7 +303,7 @@ public final class Reads {
         }
     }
 
-    private void expireWaiting(long nowNanos, BiConsumer<PendingRead, NotDone> end) {
+    private void expireWaiting(long nowNanos, BiConsumer<PendingRead<?>, NotDone> end) {
         expire(fresh, nowNanos, read -> end.accept(read, unconfirmed()));
         expire(freshByLease, nowNanos, read -> end.accept(read, unconfirmed()));
         for (Request request : requests.values()) {
@@ -314,7 +313,7 @@ public final class Reads {
         if (!requests.isEmpty()) {
             requests.values().removeIf(request -> request.reads.isEmpty());
         }
-        for (Map.Entry<Long, List<PendingRead>> waiting : ready.entrySet()) {
+        for (Map.Entry<Long, List<PendingRead<?>>> waiting : ready.entrySet()) {
             long index = waiting.getKey();
             expire(waiting.getValue(), nowNanos, read -> end.accept(read, behind(index)));
         }
@@ -323,7 +322,8 @@ public final class Reads {
         }
     }
 
-    private void expire(Collection<PendingRead> reads, long nowNanos, Consumer<PendingRead> end) {
+    private void expire(
+            Collection<PendingRead<?>> reads, long nowNanos, Consumer<PendingRead<?>> end) {
         reads.removeIf(
                 read -> {
                     if (read.deadlineNanos > nowNanos) {
@@ -336,11 +336,11 @@ public final class Reads {
     }
 
     /** Fails all reads except those on the apply queue. */
-    public void failWaiting(Consumer<PendingRead> end) {
+    public void failWaiting(Consumer<PendingRead<?>> end) {
         expireWaiting(Long.MAX_VALUE, (read, cause) -> end.accept(read));
     }
 
-    public void failAll(Consumer<PendingRead> end) {
+    public void failAll(Consumer<PendingRead<?>> end) {
         expire(Long.MAX_VALUE, (read, cause) -> end.accept(read));
     }
 

@@ -15,6 +15,7 @@ import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.apply.ApplyFaults;
 import dev.lockstep.raft.runtime.apply.CaptureTurns;
 import dev.lockstep.raft.runtime.apply.CapturedState;
+import dev.lockstep.raft.runtime.apply.StateSnapshots;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
@@ -41,6 +42,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private final SnapshotOwner replica;
     private final GroupLogger log;
     private final Applier applier;
+    private final StateSnapshots applied;
     private final SnapshotStore store;
     private final SnapshotMemory memory;
     private final GroupTasks writeLoop;
@@ -78,6 +80,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         this.replica = replica;
         this.log = log;
         this.applier = applier;
+        this.applied = applier.newSnapshots();
         this.store = store;
         this.memory = memory;
         this.writeLoop = writeLoop;
@@ -127,8 +130,8 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
      */
     public void restoreAtOpen(SnapshotMeta recovered, Runnable then) {
         newest = recovered.position().index();
-        applier.snapshotIsDurable(newest);
-        applier.restore(
+        applied.snapshotIsDurable(newest);
+        applied.restore(
                 store,
                 recovered,
                 () -> {
@@ -254,7 +257,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         CaptureTurns.Turn turn = nextTurn != null ? nextTurn : newTurn();
         nextTurn = null;
         capturing = turn;
-        applier.capture(
+        applied.capture(
                 task.meta().byReference(),
                 state -> {
                     turn.captured(writeLoop::isRunning);
@@ -308,7 +311,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
      */
     private boolean syncStore(SnapshotMeta meta) {
         try {
-            applier.syncDurableState();
+            applied.syncDurableState();
             return true;
         } catch (Throwable e) {
             JvmErrors.rethrowOutOfMemory(e);
@@ -335,7 +338,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
 
     private void taken(SnapshotMeta meta, SnapshotId id) {
         measured(meta, id);
-        applier.snapshotIsDurable(meta.position().index());
+        applied.snapshotIsDurable(meta.position().index());
         replica.step(new Event.Snapshots(new SnapshotEvent.Taken(meta)));
         reached(meta.position().index());
         listener.snapshotTaken(group, meta.position());
@@ -390,7 +393,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     public void restore(SnapshotTask.Restore task) {
         LogPosition position = task.meta().position();
         log.info(LOG, "{}: installing the snapshot at {}", group, position);
-        applier.restore(store, task.meta(), () -> restored(position));
+        applied.restore(store, task.meta(), () -> restored(position));
         reached(position.index());
     }
 

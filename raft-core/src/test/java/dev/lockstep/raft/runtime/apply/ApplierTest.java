@@ -23,11 +23,9 @@ import dev.lockstep.raft.runtime.Unprintable;
 import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.replica.RecordingTransport;
-import dev.lockstep.raft.runtime.request.ClientFuture;
 import dev.lockstep.raft.runtime.request.Completion;
 import dev.lockstep.raft.runtime.request.LeaseCheck;
 import dev.lockstep.raft.runtime.request.PendingBytes;
-import dev.lockstep.raft.runtime.request.PendingCall;
 import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.subscription.DetachedGroup;
@@ -64,10 +62,29 @@ class ApplierTest {
     private final List<Fault> faults = new ArrayList<>();
     private final List<StateHash> hashes = new ArrayList<>();
     private final List<String> ends = new ArrayList<>();
+    private long nowNanos;
+    private final Clock clock =
+            new Clock() {
+                @Override
+                public long nanoTime() {
+                    return nowNanos;
+                }
+
+                @Override
+                public long wallMillis() {
+                    return nowNanos / 1_000_000;
+                }
+            };
+    private final ApplyScheduler scheduler = new ApplyScheduler(loop);
+    private final ApplyQueue queue = newQueue();
     private final Applier applier = applier(faults::add);
 
     private void apply(Applier target, List<Entry> entries, Proposal[] waiting) {
-        loop.execute(target.batch(entries, waiting));
+        queue.execute(target.batch(entries, waiting));
+    }
+
+    private ApplyQueue newQueue() {
+        return new ApplyQueue(GROUP, scheduler, new QueryLoops(name -> loop, 1).share(), clock);
     }
 
     private Applier applier(Consumer<Fault> failed) {
@@ -76,23 +93,14 @@ class ApplierTest {
                 RecordingTransport.coreLoop().log(GROUP, new GroupView()),
                 new RecordingMachine(),
                 null,
-                loop::execute,
-                new QueryLoops(name -> loop, 1).share(),
-                new ResultPacer(
-                        new ApplyQueue(
-                                GROUP,
-                                new ApplyScheduler(loop),
-                                new QueryLoops(name -> loop, 1).share(),
-                                Clock.SYSTEM),
-                        (task, nanos) -> {},
-                        Clock.SYSTEM),
-                new ApplyLoad(),
+                queue,
+                new ResultPacer(queue, (task, nanos) -> {}, clock),
                 new EventFeed(
                         new DetachedGroup(Runnable::run),
                         new EventMemory(new MemoryBudget(1L << 30)),
                         (task, nanos) -> {}),
                 new ApplierCallbacks(applied::add, failed, hashes::add),
-                Clock.SYSTEM,
+                clock,
                 RaftMetrics.NONE);
     }
 
@@ -126,6 +134,7 @@ class ApplierTest {
             }
             refuseWorse(question);
             queries.add(question.asString());
+            nowNanos += question.asString().equals("slow") ? 5_000_000 : 0;
             return Payload.of(commands.size());
         }
 
@@ -190,11 +199,13 @@ class ApplierTest {
     }
 
     private CompletableFuture<Stamped> stampedQuery(String question) {
-        ClientFuture<Stamped> answer =
-                new ClientFuture<>(new PendingCall<>(HERE, null), Stamped::new);
-        Payload asked = Payload.of(question);
-        applier.query(new PendingRead(asked, 0, 0, answer, new PendingBytes(new LongAdder())));
-        return answer.future();
+        PendingRead<Stamped> read = read(question, new PendingBytes(new LongAdder()));
+        applier.query(List.of(read));
+        return read.future();
+    }
+
+    private static PendingRead<Stamped> read(String question, PendingBytes pending) {
+        return new PendingRead<>(HERE, null, Stamped::new, Payload.of(question), 0, 0, pending);
     }
 
     @Test
@@ -242,6 +253,19 @@ class ApplierTest {
     }
 
     @Test
+    void batchOfSlowReadsYieldsToOtherGroupsButPrecedesLaterEntries() {
+        PendingBytes pending = new PendingBytes(new LongAdder());
+        PendingRead<Stamped> last = read("slow", pending);
+        applier.query(List.of(read("slow", pending), last));
+        apply(applier, List.of(entry(1, EntryKind.COMMAND, "a")), new Proposal[1]);
+        newQueue().execute(() -> queries.add("other group"));
+        loop.runAll();
+        assertThat(queries).containsExactly("slow", "other group", "slow");
+        assertThat(last.future().getNow(null).index()).isZero();
+        assertThat(applied).containsExactly(1L);
+    }
+
+    @Test
     void resultCarriesTheAppliedIndex() {
         CompletableFuture<Stamped> before = stampedQuery("?");
         apply(
@@ -256,32 +280,15 @@ class ApplierTest {
 
     @Test
     void leaseThatExpiresDuringAQueryIsNotUsed() {
-        long[] now = {100};
-        Clock clock =
-                new Clock() {
-                    @Override
-                    public long nanoTime() {
-                        return now[0];
-                    }
-
-                    @Override
-                    public long wallMillis() {
-                        return now[0] / 1_000_000;
-                    }
-                };
         Lease lease = new Lease(200, 0);
         List<String> again = new ArrayList<>();
         for (long at : new long[] {199, 200}) {
-            ClientFuture<Stamped> answer =
-                    new ClientFuture<>(new PendingCall<>(HERE, null), Stamped::new);
-            PendingRead read =
-                    new PendingRead(
-                            Payload.of("?"), 0, 0, answer, new PendingBytes(new LongAdder()));
-            read.confirmed(new LeaseCheck(lease, clock, () -> again.add("asked at " + at)));
-            applier.query(read);
-            now[0] = at;
+            PendingRead<Stamped> read = read("?", new PendingBytes(new LongAdder()));
+            read.confirmed(new LeaseCheck(lease, clock, late -> again.add("asked at " + at)));
+            applier.query(List.of(read));
+            nowNanos = at;
             loop.runAll();
-            assertThat(answer.future().isDone()).isEqualTo(at == 199);
+            assertThat(read.future().isDone()).isEqualTo(at == 199);
         }
         assertThat(again).containsExactly("asked at 200");
     }
@@ -291,21 +298,16 @@ class ApplierTest {
         long weight = Entry.OVERHEAD_BYTES + 1;
         PendingBytes pending = new PendingBytes(new LongAdder());
         pending.add(2 * weight);
-        ClientFuture<Stamped> late =
-                new ClientFuture<>(new PendingCall<>(HERE, null), Stamped::new);
-        ClientFuture<Stamped> inTime =
-                new ClientFuture<>(new PendingCall<>(HERE, null), Stamped::new);
-        PendingRead ended = new PendingRead(Payload.of("!"), 0, 0, late, pending);
-        PendingRead read = new PendingRead(Payload.of("?"), 0, 0, inTime, pending);
-        applier.query(ended);
-        applier.query(read);
+        PendingRead<Stamped> ended = read("!", pending);
+        PendingRead<Stamped> read = read("?", pending);
+        applier.query(List.of(ended, read));
         ended.fail(new NotDone(NotDone.Reason.BEHIND, "its time is over"));
         ended.fail(new NotDone(NotDone.Reason.BEHIND, "a second time"));
-        assertThat(late.future()).isCompletedExceptionally();
+        assertThat(ended.future()).isCompletedExceptionally();
         assertThat(pending.get()).as("both are in memory").isEqualTo(2 * weight);
         loop.runAll();
         assertThat(queries).as("queries that reached the state machine").containsExactly("?");
-        assertThat(inTime.future()).isCompleted();
+        assertThat(read.future()).isCompleted();
         assertThat(pending.get()).isZero();
     }
 
@@ -313,16 +315,10 @@ class ApplierTest {
     void finishedReadNeverReachesTheStateMachine() {
         PendingBytes pending = new PendingBytes(new LongAdder());
         pending.add(Entry.OVERHEAD_BYTES + 1);
-        PendingRead ended =
-                new PendingRead(
-                        Payload.of("!"),
-                        0,
-                        0,
-                        new ClientFuture<>(new PendingCall<>(HERE, null), Stamped::new),
-                        pending);
+        PendingRead<Stamped> ended = read("!", pending);
         ended.fail(new NotDone(NotDone.Reason.BEHIND, "its time is over"));
         assertThat(pending.get()).isZero();
-        applier.query(ended);
+        applier.query(List.of(ended));
         assertThat(loop.isIdle()).isTrue();
         assertThat(pending.get()).isZero();
     }
@@ -425,10 +421,11 @@ class ApplierTest {
                         List.of(new ReplicaId(NodeId.of("n1"), new UUID(1, 1))),
                         List.of(),
                         List.of());
-        applier.restore(
-                broken,
-                new SnapshotMeta(new LogPosition(2, 7), 0, members, 100),
-                () -> applied.add(7L));
+        applier.newSnapshots()
+                .restore(
+                        broken,
+                        new SnapshotMeta(new LogPosition(2, 7), 0, members, 100),
+                        () -> applied.add(7L));
         apply(applier, List.of(entry(8, EntryKind.COMMAND, "a")), new Proposal[] {proposal(7)});
         loop.runAll();
         assertThat(commands).isEmpty();
@@ -467,13 +464,11 @@ class ApplierTest {
     @Test
     void queryWithAnUnprintableExceptionFailsAndReleasesItsBytes() {
         PendingBytes pending = new PendingBytes(new LongAdder());
-        ClientFuture<Stamped> answer =
-                new ClientFuture<>(new PendingCall<>(HERE, null), Stamped::new);
-        PendingRead bad = new PendingRead(Payload.of("worse"), 0, 0, answer, pending);
+        PendingRead<Stamped> bad = read("worse", pending);
         pending.add(bad.weightBytes());
-        applier.query(bad);
+        applier.query(List.of(bad));
         loop.runAll();
-        assertThat(answer.future().handle((v, e) -> ((NotDone) e).reason()).join())
+        assertThat(bad.future().handle((v, e) -> ((NotDone) e).reason()).join())
                 .isEqualTo(NotDone.Reason.QUERY_FAILED);
         assertThat(pending.get()).isZero();
     }

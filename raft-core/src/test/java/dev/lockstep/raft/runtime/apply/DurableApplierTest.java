@@ -107,19 +107,14 @@ class DurableApplierTest {
         }
         ManualLoop loop = new ManualLoop();
         QueryLoops.Share threads = new QueryLoops(name -> loop, 1).share();
+        ApplyQueue queue = new ApplyQueue(GROUP, new ApplyScheduler(loop), threads, Clock.SYSTEM);
         new Applier(
                         GROUP,
                         RecordingTransport.coreLoop().log(GROUP, new GroupView()),
                         store,
                         new DurableMachineState(store, position, results, false),
-                        Runnable::run,
-                        threads,
-                        new ResultPacer(
-                                new ApplyQueue(
-                                        GROUP, new ApplyScheduler(loop), threads, Clock.SYSTEM),
-                                (task, nanos) -> {},
-                                Clock.SYSTEM),
-                        new ApplyLoad(),
+                        queue,
+                        new ResultPacer(queue, (task, nanos) -> {}, Clock.SYSTEM),
                         new EventFeed(
                                 new DetachedGroup(Runnable::run),
                                 new EventMemory(new MemoryBudget(1L << 30)),

@@ -31,13 +31,14 @@ class ReadsTest {
         reads.add(read(question, startNanos, deadlineNanos), level);
     }
 
-    private static PendingRead read(String question, long startNanos, long deadlineNanos) {
-        return new PendingRead(
+    private static PendingRead<?> read(String question, long startNanos, long deadlineNanos) {
+        return new PendingRead<>(
+                new Callbacks(Runnable::run, null),
+                null,
+                Stamped::new,
                 Payload.of(question),
                 startNanos,
                 deadlineNanos,
-                new ClientFuture<>(
-                        new PendingCall<>(new Callbacks(Runnable::run, null), null), Stamped::new),
                 new PendingBytes(new LongAdder()));
     }
 
@@ -51,7 +52,7 @@ class ReadsTest {
     }
 
     private void ready(long id, long index) {
-        reads.ready(id, index, read -> null);
+        reads.ready(id, index, null);
     }
 
     private static ReadLevel stale(long nanos) {
@@ -59,14 +60,15 @@ class ReadsTest {
     }
 
     private void runAt(long dispatchedIndex) {
-        reads.run(dispatchedIndex, read -> run.add(read.query.asString()));
+        reads.run(
+                dispatchedIndex, batch -> batch.forEach(read -> run.add(read.query().asString())));
     }
 
     private void expire(long now) {
         reads.expire(
                 now,
                 (read, why) -> {
-                    ended.add(read.query.asString());
+                    ended.add(read.query().asString());
                     reasons.add(why.reason());
                 });
     }
@@ -81,14 +83,12 @@ class ReadsTest {
                         () ->
                                 reads.run(
                                         5,
-                                        read -> {
-                                            if (read.query.asString().equals("b")) {
-                                                throw new InternalError("no memory");
-                                            }
+                                        batch -> {
+                                            throw new InternalError("no memory");
                                         }))
                 .hasMessage("no memory");
         runAt(5);
-        assertThat(run).contains("b", "c");
+        assertThat(run).contains("a", "b", "c");
         runAt(5);
         assertThat(run).doesNotHaveDuplicates();
     }
@@ -212,7 +212,7 @@ class ReadsTest {
     /** The read's lease had expired by the time that the state machine reached it. */
     @Test
     void readAddedAgainNeedsANewIndex() {
-        PendingRead read = read("a", 0, 100);
+        PendingRead<?> read = read("a", 0, 100);
         reads.add(read, ReadLevel.LINEARIZABLE);
         ready(sendRequest(1), 3);
         runAt(3);
@@ -376,7 +376,7 @@ class ReadsTest {
         add("asked", 50);
         sendRequest(2);
         add("fresh", 200);
-        reads.failWaiting(read -> ended.add(read.query.asString()));
+        reads.failWaiting(read -> ended.add(read.query().asString()));
         assertThat(ended).containsExactlyInAnyOrder("ready", "asked", "fresh");
         assertThat(reads.awaitsIndex()).isFalse();
         ended.clear();
@@ -394,7 +394,7 @@ class ReadsTest {
         add("asked", 100);
         sendRequest(2);
         add("fresh", 100);
-        reads.failAll(read -> ended.add(read.query.asString()));
+        reads.failAll(read -> ended.add(read.query().asString()));
         assertThat(ended).containsExactlyInAnyOrder("ready", "asked", "fresh");
         assertThat(reads.isEmpty()).isTrue();
         reads.failAll(read -> ended.add("again"));

@@ -6,9 +6,10 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.runtime.loop.Callbacks;
 import java.lang.ref.WeakReference;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.Test;
 
-class ClientFutureTest {
+class PendingCallTest {
     private static final int RESULT_BYTES = 512 << 10;
 
     private final Callbacks callbacks = new Callbacks(Runnable::run, null);
@@ -37,11 +38,25 @@ class ClientFutureTest {
     }
 
     @Test
-    void callThatFinishesBeforeItsFutureIsTakenStillHasItsResult() {
-        ClientFuture<Payload> read =
-                new ClientFuture<>(new PendingCall<>(callbacks, null), (index, result) -> result);
-        Payload result = Payload.wrap(new byte[RESULT_BYTES]);
-        read.complete(1, result);
-        assertThat(read.future().join()).isSameAs(result);
+    void derivedFutureOfAReadKeepsNeitherItsQueryNorALargeResultReachable() {
+        Payload large = Payload.wrap(new byte[RESULT_BYTES]);
+        WeakReference<Payload> reference = new WeakReference<>(large);
+        PendingRead<Payload> read =
+                new PendingRead<>(
+                        callbacks,
+                        null,
+                        (index, result) -> result,
+                        large,
+                        0,
+                        0,
+                        new PendingBytes(new LongAdder()));
+        CompletableFuture<Integer> size = read.future().thenApply(Payload::size);
+        read.complete(1, large);
+        large = null;
+        for (int i = 0; i < 5 && !reference.refersTo(null); i++) {
+            System.gc();
+        }
+        assertThat(reference.refersTo(null)).isTrue();
+        assertThat(size.join()).isEqualTo(RESULT_BYTES);
     }
 }

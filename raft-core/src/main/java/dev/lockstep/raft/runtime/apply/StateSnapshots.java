@@ -1,0 +1,130 @@
+package dev.lockstep.raft.runtime.apply;
+
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.SnapshotMeta;
+import dev.lockstep.raft.runtime.subscription.EventFeed;
+import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.SnapshotStore;
+import dev.lockstep.raft.spi.StateMachine;
+import java.io.IOException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Captures a replica's applied state for a snapshot, and restores it from one. Both run on the
+ * apply queue, between two batches. Thread-safe.
+ */
+public final class StateSnapshots {
+    private final GroupId group;
+    private final StateMachine machine;
+    private final @Nullable DurableMachineState durable;
+    private final ApplyQueue queue;
+    private final EventFeed events;
+    private final Clock clock;
+    private final Applier applier;
+
+    StateSnapshots(
+            GroupId group,
+            StateMachine machine,
+            @Nullable DurableMachineState durable,
+            ApplyQueue queue,
+            EventFeed events,
+            Clock clock,
+            Applier applier) {
+        this.group = group;
+        this.machine = machine;
+        this.durable = durable;
+        this.queue = queue;
+        this.events = events;
+        this.clock = clock;
+        this.applier = applier;
+    }
+
+    /**
+     * Enqueues a capture of the state. Both callbacks run on the apply thread.
+     *
+     * @param byReference whether to omit the state machine's state, which it stores itself
+     * @param failed receives the exception if the capture fails; applying continues
+     */
+    public void capture(
+            boolean byReference, Consumer<CapturedState> then, Consumer<Throwable> failed) {
+        queue.execute(() -> captureNow(byReference, then, failed));
+    }
+
+    private void captureNow(
+            boolean byReference, Consumer<CapturedState> then, Consumer<Throwable> failed) {
+        if (!applier.isRunning()) {
+            return;
+        }
+        ApplyLoad load = queue.load();
+        load.longStepStarted(clock.nanoTime());
+        load.capturing(true);
+        CapturedState captured;
+        try {
+            captured =
+                    new CapturedState(
+                            applier.state().save(), byReference ? null : machine.snapshot());
+        } catch (Throwable e) {
+            failed.accept(e);
+            return;
+        } finally {
+            load.capturing(false);
+            load.progressed(clock.nanoTime());
+        }
+        events.reportProgress();
+        then.accept(captured);
+    }
+
+    /**
+     * Enqueues a restore from a durable snapshot. A failure stops the applier.
+     *
+     * @param then runs on the apply thread if the restore succeeds
+     */
+    public void restore(SnapshotStore store, SnapshotMeta meta, Runnable then) {
+        queue.execute(() -> restoreNow(store, meta, then));
+    }
+
+    private void restoreNow(SnapshotStore store, SnapshotMeta meta, Runnable then) {
+        if (!applier.isRunning()) {
+            return;
+        }
+        queue.load().longStepStarted(clock.nanoTime());
+        try {
+            Fault fault =
+                    new SnapshotRestorer(group, machine, durable, applier.state())
+                            .restore(store, meta);
+            if (fault == null) {
+                applier.restored(meta.position().index());
+                then.run();
+            } else {
+                applier.stop(fault);
+            }
+        } catch (Throwable e) {
+            applier.stopAfterInternalError(e);
+        }
+        queue.load().progressed(clock.nanoTime());
+    }
+
+    /**
+     * Syncs a durable state machine on the calling thread, covering at least all batches applied so
+     * far. A failure stops the applier, and the caller reports it.
+     */
+    public void syncDurableState() throws IOException {
+        if (durable != null) {
+            try {
+                durable.sync();
+            } catch (Throwable e) {
+                applier.stop();
+                throw e;
+            }
+        }
+    }
+
+    /** Records that a durable snapshot holds the sessions up to the given index. */
+    public void snapshotIsDurable(long index) {
+        if (durable != null) {
+            queue.execute(() -> durable.snapshotIsDurable(index));
+        }
+    }
+}
