@@ -69,11 +69,7 @@ final class FieldWriter {
     void varint(int field, long value) {
         if (value != 0) {
             tag(field, WireFormat.WIRETYPE_VARINT);
-            if (value > Byte.MAX_VALUE && value < 1L << 56) {
-                numberAsWord(value);
-            } else {
-                number(value);
-            }
+            number(value);
         }
     }
 
@@ -155,20 +151,6 @@ final class FieldWriter {
         }
         staged[at] = (byte) rest;
         position = at + 1;
-    }
-
-    /**
-     * Encodes up to 56 bits with one store, which speeds up the index and timestamp of each entry.
-     * It overwrites the bytes after the number, so it cannot precede a message that is staged.
-     */
-    private void numberAsWord(long value) {
-        int size = sizeOfVarint(value);
-        long word = (value & 0x000000000FFFFFFFL) | (value & 0x00FFFFFFF0000000L) << 4;
-        word = (word & 0x00003FFF00003FFFL) | (word & 0x0FFFC0000FFFC000L) << 2;
-        word = (word & 0x007F007F007F007FL) | (word & 0x3F803F803F803F80L) << 1;
-        long continues = 0x8080808080808080L & ((1L << (Byte.SIZE * (size - 1))) - 1);
-        FIXED64.set(staged, position, word | continues);
-        position += size;
     }
 
     private void flush() {

@@ -88,32 +88,6 @@ public final class FrameInput {
 
     long readVarint() throws IOException {
         int at = position;
-        if (at < limit && bytes[at] >= 0) {
-            position = at + 1;
-            return bytes[at];
-        }
-        return readLongerVarint(at);
-    }
-
-    /** Decodes up to eight bytes at once, without a branch that depends on the length. */
-    private long readLongerVarint(int at) throws IOException {
-        if (at <= bytes.length - Long.BYTES) {
-            long word = (long) FIXED64.get(bytes, at);
-            long ends = ~word & 0x8080808080808080L;
-            int size = Long.numberOfTrailingZeros(ends) / Byte.SIZE + 1;
-            if (ends != 0 && size <= limit - at) {
-                position = at + size;
-                word &= ends ^ (ends - 1);
-                word = (word & 0x007F007F007F007FL) | (word & 0x7F007F007F007F00L) >>> 1;
-                word = (word & 0x00003FFF00003FFFL) | (word & 0x3FFF00003FFF0000L) >>> 2;
-                return (word & 0x000000000FFFFFFFL) | (word & 0x0FFFFFFF00000000L) >>> 4;
-            }
-        }
-        return readVarintByBytes(at);
-    }
-
-    private long readVarintByBytes(int from) throws IOException {
-        int at = from;
         long value = 0;
         for (int shift = 0; shift < Long.SIZE && at < limit; shift += 7) {
             byte next = bytes[at++];
