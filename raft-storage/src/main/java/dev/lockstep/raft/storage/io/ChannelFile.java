@@ -18,41 +18,28 @@ import org.jspecify.annotations.Nullable;
  * A file with separate channels for writing and reading. Interrupting a reader closes its channel
  * for all threads, and that must not affect the log writer; the read channel is reopened.
  *
- * <p>Large aligned writes use a third channel with direct I/O, if the file system supports it and
- * {@link DirectWritePolicy} measures it as faster.
+ * <p>Large aligned writes use a third channel with direct I/O, if the file system supports it.
  */
 final class ChannelFile implements Disk.File {
     private final Path path;
-    private final DirectWritePolicy writePolicy;
     private final FileChannel writes;
     private volatile FileChannel reads;
     private volatile boolean closed;
     private boolean directTried;
     private @Nullable DirectChannel direct;
-    private boolean pastCache;
 
-    /** Bytes eligible for direct I/O in the only write since the last sync; 0 after several. */
-    private long largeBytes;
-
-    private long writtenFromNanos;
-    private int unsyncedWrites;
-
-    private ChannelFile(
-            Path path, DirectWritePolicy writePolicy, FileChannel writes, FileChannel reads) {
+    private ChannelFile(Path path, FileChannel writes, FileChannel reads) {
         this.path = path;
-        this.writePolicy = writePolicy;
         this.writes = writes;
         this.reads = reads;
     }
 
-    static ChannelFile open(Path path, DirectWritePolicy writePolicy, OpenOption... more)
-            throws IOException {
+    static ChannelFile open(Path path, OpenOption... more) throws IOException {
         Set<OpenOption> options = new HashSet<>(Set.of(more));
         options.add(StandardOpenOption.WRITE);
         FileChannel writes = FileChannel.open(path, options);
         try {
-            return new ChannelFile(
-                    path, writePolicy, writes, FileChannel.open(path, StandardOpenOption.READ));
+            return new ChannelFile(path, writes, FileChannel.open(path, StandardOpenOption.READ));
         } catch (IOException e) {
             writes.close();
             throw e;
@@ -61,7 +48,7 @@ final class ChannelFile implements Disk.File {
 
     static ChannelFile openToRead(Path path) throws IOException {
         FileChannel reads = FileChannel.open(path, StandardOpenOption.READ);
-        return new ChannelFile(path, new DirectWritePolicy(), reads, reads);
+        return new ChannelFile(path, reads, reads);
     }
 
     @Override
@@ -104,8 +91,7 @@ final class ChannelFile implements Disk.File {
             DirectChannel channel =
                     source.remaining() < DirectChannel.MIN_BYTES ? null : directWrites();
             int whole = channel == null ? 0 : channel.eligibleBytes(source, position);
-            beginMeasuring(whole);
-            if (channel == null || whole == 0 || !pastCache) {
+            if (channel == null || whole == 0) {
                 write(source, source.remaining(), position);
                 return;
             }
@@ -124,13 +110,6 @@ final class ChannelFile implements Disk.File {
         } catch (IOException e) {
             throw DiskFullDetector.translate(path, e);
         }
-    }
-
-    private void beginMeasuring(int bytes) {
-        pastCache = bytes > 0 && writePolicy.useDirectIo();
-        largeBytes = unsyncedWrites == 0 ? bytes : 0;
-        unsyncedWrites++;
-        writtenFromNanos = bytes > 0 ? System.nanoTime() : 0;
     }
 
     private void write(ByteBuffer source, int bytes, long position) throws IOException {
@@ -174,11 +153,6 @@ final class ChannelFile implements Disk.File {
         if (Files.notExists(path)) { // a deleted file accepts writes, and loses them when closed
             throw new NoSuchFileException(path.toString(), null, "deleted or moved while in use");
         }
-        if (largeBytes > 0) {
-            writePolicy.recordTiming(pastCache, largeBytes, System.nanoTime() - writtenFromNanos);
-        }
-        largeBytes = 0;
-        unsyncedWrites = 0;
     }
 
     @Override

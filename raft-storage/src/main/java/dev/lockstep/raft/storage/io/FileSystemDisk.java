@@ -26,7 +26,6 @@ public final class FileSystemDisk implements Disk {
     private static final Logger LOG = Loggers.of(FileSystemDisk.class);
 
     private final Path directory;
-    private final DirectWritePolicy writePolicy = new DirectWritePolicy();
     private final DescriptorWait descriptors;
     private final DirectorySync directorySync;
 
@@ -198,7 +197,7 @@ public final class FileSystemDisk implements Disk {
         try {
             // Two steps, so that repeating the second does not find the file in its way.
             Path path = descriptors.open(() -> PrivateFiles.createFile(directory.resolve(name)));
-            return descriptors.open(() -> ChannelFile.open(path, writePolicy));
+            return descriptors.open(() -> ChannelFile.open(path));
         } catch (IOException e) {
             throw DiskFullDetector.translate(directory, e);
         }
@@ -207,7 +206,7 @@ public final class FileSystemDisk implements Disk {
     @Override
     public File open(String name) throws IOException {
         try {
-            return descriptors.open(() -> ChannelFile.open(directory.resolve(name), writePolicy));
+            return descriptors.open(() -> ChannelFile.open(directory.resolve(name)));
         } catch (NoSuchFileException e) {
             throw e;
         } catch (IOException e) {

@@ -74,7 +74,7 @@ class ChannelFileTest {
 
     @Test
     void readStartsAtTheBufferPositionAndStopsAtEndOfFile() throws IOException {
-        try (ChannelFile file = ChannelFile.open(path, new DirectWritePolicy())) {
+        try (ChannelFile file = ChannelFile.open(path)) {
             ByteBuffer target = ByteBuffer.allocate(300).position(100);
             assertThat(file.read(target, BYTES - 150)).isEqualTo(150);
             assertThat(target.position()).isEqualTo(250);
@@ -88,7 +88,7 @@ class ChannelFileTest {
 
     @Test
     void interruptedReaderSucceedsAndKeepsItsFlagAndTheWriterContinues() throws IOException {
-        try (ChannelFile file = ChannelFile.open(path, new DirectWritePolicy())) {
+        try (ChannelFile file = ChannelFile.open(path)) {
             for (int i = 0; i < 3; i++) {
                 Thread.currentThread().interrupt();
                 byte[] read = read(file, 100, 50);
@@ -103,7 +103,7 @@ class ChannelFileTest {
 
     @Test
     void closedFileIsNotReopenedByAReadOrWrite() throws IOException {
-        ChannelFile file = ChannelFile.open(path, new DirectWritePolicy());
+        ChannelFile file = ChannelFile.open(path);
         file.close();
         assertThatThrownBy(() -> read(file, 1, 0)).isInstanceOf(ClosedChannelException.class);
         assertThatThrownBy(() -> file.write(ByteBuffer.allocate(1), 0))
@@ -119,7 +119,7 @@ class ChannelFileTest {
             assumeTrue(direct != null, "this file system has no direct writes");
         }
         ByteBuffer large = ByteBuffer.allocateDirect(BYTES + 4096).alignedSlice(4096);
-        ChannelFile file = ChannelFile.open(path, new DirectWritePolicy());
+        ChannelFile file = ChannelFile.open(path);
         assertThat(descriptors()).isEqualTo(2);
         file.write(large.slice(0, DirectChannel.MIN_BYTES - 1), 0);
         assertThat(descriptors()).as("small").isEqualTo(2);
@@ -149,12 +149,7 @@ class ChannelFileTest {
     @Test
     void writableButUnreadableFileIsNotLeftOpen() throws IOException {
         assumeTrue(Files.isDirectory(DESCRIPTORS), "this system doesn't tell");
-        assertThatThrownBy(
-                        () ->
-                                ChannelFile.open(
-                                        path,
-                                        new DirectWritePolicy(),
-                                        StandardOpenOption.DELETE_ON_CLOSE))
+        assertThatThrownBy(() -> ChannelFile.open(path, StandardOpenOption.DELETE_ON_CLOSE))
                 .isInstanceOf(NoSuchFileException.class);
         assertThat(descriptors()).isZero();
     }

@@ -42,7 +42,7 @@ final class DirectChannelTest {
         Random random = new Random(7);
         byte[] expected = new byte[FILE_BYTES];
         Path path = Files.write(directory.resolve("file"), expected);
-        try (ChannelFile file = ChannelFile.open(path, new DirectWritePolicy())) {
+        try (ChannelFile file = ChannelFile.open(path)) {
             for (int i = 0; i < 300; i++) {
                 int from = random.nextInt(FILE_BYTES / 512) * 512;
                 int length = 1 + random.nextInt(FILE_BYTES - from);
@@ -172,7 +172,7 @@ final class DirectChannelTest {
         DirectChannel channel = new DirectChannel(refusing, UNIT);
         byte[] bytes = new byte[2 * DirectChannel.MIN_BYTES];
         new Random(1).nextBytes(bytes);
-        try (ChannelFile file = ChannelFile.open(path, new DirectWritePolicy())) {
+        try (ChannelFile file = ChannelFile.open(path)) {
             file.setDirectChannel(channel);
             file.write(source(bytes, 2, 0), 0);
             file.write(source(bytes, 2, 0), bytes.length);
@@ -186,7 +186,7 @@ final class DirectChannelTest {
     void directWriteFailureAfterASuccessIsADiskFailure(@TempDir Path directory) throws IOException {
         Path path = Files.write(directory.resolve("file"), new byte[FILE_BYTES]);
         FileChannel plain = FileChannel.open(path, StandardOpenOption.WRITE);
-        try (ChannelFile file = ChannelFile.open(path, new DirectWritePolicy())) {
+        try (ChannelFile file = ChannelFile.open(path)) {
             file.setDirectChannel(new DirectChannel(plain, UNIT));
             byte[] bytes = new byte[DirectChannel.MIN_BYTES];
             file.write(source(bytes, 2, 0), 0);

@@ -54,7 +54,7 @@ class FileSystemDiskTest {
     @Test
     void syncFailsOnceTheFileHasBeenDeleted() throws IOException {
         Path path = Files.createFile(parent.resolve("segment"));
-        try (ChannelFile file = ChannelFile.open(path, new DirectWritePolicy())) {
+        try (ChannelFile file = ChannelFile.open(path)) {
             file.sync();
             Files.delete(path);
             assertThatThrownBy(file::sync).hasMessageContaining("segment: deleted or moved");
