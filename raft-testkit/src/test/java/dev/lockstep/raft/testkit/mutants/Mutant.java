@@ -34,9 +34,15 @@ import org.jspecify.annotations.Nullable;
  * @param id a number, followed by a letter for a variant
  * @param title a short description of the bug
  * @param test the test that must fail, or null to search the protocol's tests for one
+ * @param hints the tests to try before that search, from lines like {@code ~ SourceTest}
  */
-record Mutant(String id, String title, List<Edit> edits, @Nullable NamedTest test) {
-    private static final Pattern TEST = Pattern.compile("\\? +(?:(\\S+) +)?(\\w+(?:#\\w+)?) *");
+record Mutant(
+        String id,
+        String title,
+        List<Edit> edits,
+        @Nullable NamedTest test,
+        List<NamedTest> hints) {
+    private static final Pattern TEST = Pattern.compile("[?~] +(?:(\\S+) +)?(\\w+(?:#\\w+)?) *");
     private static final Pattern SIMULATED =
             Pattern.compile("raft-(core|storage|transport-netty|testkit)/.*");
     private static final Pattern HEADER = Pattern.compile("(\\d+[a-z]?): (\\S.*)");
@@ -112,6 +118,7 @@ record Mutant(String id, String title, List<Edit> edits, @Nullable NamedTest tes
         List<Edit> edits = new ArrayList<>();
         String file = null;
         String testLine = null;
+        List<String> hintLines = new ArrayList<>();
         StringBuilder find = new StringBuilder();
         StringBuilder replacement = new StringBuilder();
         boolean replacing = false;
@@ -129,6 +136,8 @@ record Mutant(String id, String title, List<Edit> edits, @Nullable NamedTest tes
                     throw new IllegalArgumentException(origin + " has more than one '?' line");
                 }
                 testLine = line;
+            } else if (line.startsWith("~")) {
+                hintLines.add(line);
             } else if (line.startsWith("@")) {
                 file = line.substring(1).strip();
             } else if (file != null && found) {
@@ -152,7 +161,13 @@ record Mutant(String id, String title, List<Edit> edits, @Nullable NamedTest tes
             throw new IllegalArgumentException(origin + " changes nothing");
         }
         NamedTest test = testLine == null ? null : parseTest(origin, testLine, edits.get(0));
-        Mutant mutant = new Mutant(header.group(1), header.group(2), List.copyOf(edits), test);
+        List<NamedTest> hints =
+                hintLines.stream().map(line -> parseTest(origin, line, edits.get(0))).toList();
+        if (test != null && !hints.isEmpty()) {
+            throw new IllegalArgumentException(origin + " has both a '?' line and a '~' line");
+        }
+        Mutant mutant =
+                new Mutant(header.group(1), header.group(2), List.copyOf(edits), test, hints);
         if (test == null && !mutant.isSimulated()) {
             throw new IllegalArgumentException(
                     origin + " must name the test that catches it, as in '? FooTest#method'");
@@ -164,7 +179,7 @@ record Mutant(String id, String title, List<Edit> edits, @Nullable NamedTest tes
         Matcher test = TEST.matcher(line);
         if (!test.matches()) {
             throw new IllegalArgumentException(
-                    origin + " should name its test as '? [module] Class[#method]': " + line);
+                    origin + " should name its test as '[module] Class[#method]': " + line);
         }
         String module = test.group(1);
         return new NamedTest(

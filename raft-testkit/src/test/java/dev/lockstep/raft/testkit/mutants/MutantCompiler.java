@@ -1,6 +1,7 @@
 package dev.lockstep.raft.testkit.mutants;
 
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -10,6 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.tools.JavaCompiler;
 import javax.tools.JavaFileObject;
@@ -22,6 +25,13 @@ import javax.tools.ToolProvider;
  * unused.
  */
 final class MutantCompiler implements AutoCloseable {
+    private static final String NO_JDK =
+            "no Java compiler is available; run this command with a JDK";
+    private static final Pattern NAMED_CLASS = Pattern.compile("(?!.*\\$\\d).*\\.class");
+    private static final java.util.spi.ToolProvider JAVAP =
+            java.util.spi.ToolProvider.findFirst("javap")
+                    .orElseThrow(() -> new IllegalStateException(NO_JDK));
+
     private final Path root;
     private final List<String> options;
     private final JavaCompiler javac;
@@ -37,10 +47,56 @@ final class MutantCompiler implements AutoCloseable {
                 List.of("-classpath", classPath, "-proc:none", "-nowarn", "-implicit:none", "-g");
         this.javac = ToolProvider.getSystemJavaCompiler();
         if (javac == null) {
-            throw new IllegalStateException(
-                    "no Java compiler is available; run this command with a JDK");
+            throw new IllegalStateException(NO_JDK);
         }
         this.files = javac.getStandardFileManager(null, Locale.ROOT, StandardCharsets.UTF_8);
+    }
+
+    /** Compiles the sources that it changes, and their modules if other classes are affected. */
+    void compile(Mutant mutant, Path into) throws IOException {
+        compileChanged(mutant, into);
+        if (changesDeclarations(mutant, into)) {
+            compileModules(mutant, into);
+        }
+    }
+
+    /** Returns whether a signature or a constant that other files can use differs. */
+    private boolean changesDeclarations(Mutant mutant, Path classes) throws IOException {
+        List<Path> named;
+        try (Stream<Path> tree = Files.walk(classes)) {
+            named =
+                    tree.filter(
+                                    file ->
+                                            NAMED_CLASS
+                                                    .matcher(file.getFileName().toString())
+                                                    .matches())
+                            .toList();
+        }
+        List<Path> outputs =
+                mutant.edits().stream()
+                        .map(edit -> root.resolve(moduleOf(edit.file())).resolve("target/classes"))
+                        .toList();
+        for (Path changed : named) {
+            Optional<String> original =
+                    outputs.stream()
+                            .map(output -> output.resolve(classes.relativize(changed)))
+                            .filter(Files::exists)
+                            .findFirst()
+                            .map(MutantCompiler::declarations);
+            if (!original.equals(Optional.of(declarations(changed)))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static String declarations(Path classFile) {
+        StringWriter text = new StringWriter();
+        PrintWriter out = new PrintWriter(text);
+        if (JAVAP.run(out, out, "-package", "-constants", classFile.toString()) != 0) {
+            throw new IllegalStateException("cannot read " + classFile + ": " + text);
+        }
+        return text.toString();
     }
 
     /** Compiles only the sources that it changes. */
@@ -54,7 +110,7 @@ final class MutantCompiler implements AutoCloseable {
      * Compiles all of each changed module, because other classes may inline a changed constant or
      * call a changed method.
      */
-    void compileModules(Mutant mutant, Path into) throws IOException {
+    private void compileModules(Mutant mutant, Path into) throws IOException {
         Map<String, String> changed = mutant.applyTo(root);
         List<JavaFileObject> units = new ArrayList<>();
         changed.forEach((name, source) -> units.add(unit(name, source)));

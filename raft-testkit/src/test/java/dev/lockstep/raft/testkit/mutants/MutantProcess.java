@@ -1,14 +1,18 @@
 package dev.lockstep.raft.testkit.mutants;
 
-import com.sun.management.OperatingSystemMXBean;
 import dev.lockstep.raft.testkit.RaftSimulation;
 import dev.lockstep.raft.testkit.SimulationFailure;
 import java.io.PrintStream;
-import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.platform.engine.FilterResult;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
@@ -33,11 +37,13 @@ final class MutantProcess {
     static final String CAUGHT = "caught";
     static final String CLEAN = "clean";
 
+    /** A failure that a busy machine can also cause. */
+    static final String TIMED_OUT = "timed out";
+
+    private static final Pattern TIMEOUT = Pattern.compile("(?i)time(d ?)?out|deadline|within");
+
     /** A test class or seed that exceeds this is assumed to loop forever. */
     private static final long LONGEST_CPU_SECONDS = 180;
-
-    private static final OperatingSystemMXBean SYSTEM =
-            (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
 
     private static final PostDiscoveryFilter ALL_METHODS = test -> FilterResult.includedIf(true);
 
@@ -47,6 +53,17 @@ final class MutantProcess {
 
     private MutantProcess(PrintStream out) {
         this.out = out;
+    }
+
+    /** Returns the start of a command line, to which the caller adds. */
+    static List<String> command(Path root) {
+        return new ArrayList<>(
+                List.of(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-ea",
+                        "-Xmx1g",
+                        "-XX:+UseSerialGC",
+                        "-Dlogback.configurationFile=" + root.resolve(".mvn/logback-test.xml")));
     }
 
     /** Takes {@code tests CLASS[#METHOD]...} or {@code seeds FIRST MAX-COUNT MAX-CPU-SECONDS}. */
@@ -129,8 +146,14 @@ final class MutantProcess {
         if (why != null) {
             why.printStackTrace();
         }
-        say(CAUGHT, seeds, by);
+        say(mentionsTimeout(why) ? TIMED_OUT : CAUGHT, seeds, by);
         end(0);
+    }
+
+    private static boolean mentionsTimeout(Throwable failure) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .limit(100) // causes may form a cycle
+                .anyMatch(cause -> TIMEOUT.matcher(cause.toString()).find());
     }
 
     /** Halts, so that leftover threads and shutdown hooks cannot delay the exit. */
@@ -140,7 +163,7 @@ final class MutantProcess {
     }
 
     private synchronized void say(String what, long count, String detail) {
-        double seconds = SYSTEM.getProcessCpuTime() / 1e9;
+        double seconds = cpuTime().toMillis() / 1e3;
         out.println(MARK + what + "\t" + seconds + "\t" + count + "\t" + detail);
         out.flush();
     }
@@ -158,12 +181,16 @@ final class MutantProcess {
 
     private void look() {
         if (cpuSeconds() - atSince > LONGEST_CPU_SECONDS) {
-            say(CAUGHT, 1, at + ", which did not terminate");
+            say(TIMED_OUT, 1, at + ", which did not terminate");
             end(0);
         }
     }
 
     private static long cpuSeconds() {
-        return SYSTEM.getProcessCpuTime() / 1_000_000_000L;
+        return cpuTime().toSeconds();
+    }
+
+    private static Duration cpuTime() {
+        return ProcessHandle.current().info().totalCpuDuration().orElseThrow();
     }
 }

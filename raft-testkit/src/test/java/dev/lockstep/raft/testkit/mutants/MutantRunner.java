@@ -7,20 +7,25 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Runs tests and seeds against a mutant, and counts a failure only if the original code passes. */
+/**
+ * Runs tests and seeds against a mutant, and counts a failure only if the original code passes.
+ * Every run has its own JVM, so a mutant's threads and hangs cannot affect another. Thread-safe.
+ */
 final class MutantRunner {
     /** A process that prints nothing for this long is assumed to be stuck. */
     private static final long SILENCE_SECONDS = 1_800;
 
-    private static final String SHORT_RUN = "-XX:TieredStopAtLevel=1";
+    static final String SHORT_RUN = "-XX:TieredStopAtLevel=1";
     private static final String LONG_RUN = "-Dlockstep.log=OFF";
 
     /** How to start a process in a module's directory. */
@@ -29,7 +34,8 @@ final class MutantRunner {
     private final Path root;
     private final Jvm testkit;
     private final String classPath;
-    private final Map<String, Boolean> cleanWithout = new HashMap<>();
+    private final ClassArchive archive;
+    private final Map<String, Boolean> cleanWithout = new ConcurrentHashMap<>();
 
     /**
      * @param root the repository root
@@ -39,6 +45,7 @@ final class MutantRunner {
         this.root = root;
         this.classPath = classPath;
         this.testkit = new Jvm("raft-testkit", classPath, LONG_RUN);
+        this.archive = new ClassArchive(root, classPath);
     }
 
     /**
@@ -47,8 +54,13 @@ final class MutantRunner {
      * @param by the test or seed that failed, or null if none did
      * @param seeds the number of seeds run
      * @param cpuSeconds the CPU time of all threads, including JVM startup
+     * @param timedOut whether the failure may be due to a busy machine
      */
-    record Result(@Nullable String by, long seeds, double cpuSeconds) {
+    record Result(@Nullable String by, long seeds, double cpuSeconds, boolean timedOut) {
+        Result(@Nullable String by, long seeds, double cpuSeconds) {
+            this(by, seeds, cpuSeconds, false);
+        }
+
         boolean isCaught() {
             return by != null;
         }
@@ -65,21 +77,51 @@ final class MutantRunner {
                 classPath);
     }
 
-    private Result byNamedTest(NamedTest test, Path classes)
-            throws IOException, InterruptedException {
-        String name = test.qualifiedName(root);
-        List<String> arguments = List.of("tests", name);
-        Jvm jvm = new Jvm(test.module(), classPathOf(test.module()), SHORT_RUN);
-        Result result = run(jvm, classes, arguments, classes.resolveSibling("tests.log"));
-        boolean caught = result.isCaught() && isClean(jvm, name, arguments);
-        return new Result(caught ? test.name().replace('#', '.') : null, 0, result.cpuSeconds());
+    /** Runs the test that the mutant names, or else its hints until one fails. */
+    Result byNamedTests(Mutant mutant, Path classes) throws IOException, InterruptedException {
+        double used = 0;
+        for (NamedTest test : mutant.test() == null ? mutant.hints() : List.of(mutant.test())) {
+            String name;
+            try {
+                name = test.qualifiedName(root);
+            } catch (IllegalArgumentException e) {
+                if (mutant.test() != null) {
+                    throw e;
+                }
+                System.err.println(mutant + " has an outdated hint: " + e.getMessage());
+                continue;
+            }
+            Jvm jvm = new Jvm(test.module(), classPathOf(test.module()), SHORT_RUN);
+            Result result =
+                    run(jvm, classes, List.of("tests", name), classes.resolveSibling("tests.log"));
+            used += result.cpuSeconds();
+            if (result.isCaught() && isDueToMutant(jvm, classes, name, result)) {
+                return new Result(withoutPackage(result.by()), 0, used);
+            }
+        }
+        return new Result(null, 0, used);
     }
 
-    /** Runs the test that the mutant names, or else the candidate tests until one fails. */
-    Result byTests(Mutant mutant, Path classes) throws IOException, InterruptedException {
-        if (mutant.test() != null) {
-            return byNamedTest(mutant.test(), classes);
+    private static String withoutPackage(String test) {
+        return test.replaceFirst("^([a-z]\\w*\\.)+", "");
+    }
+
+    /**
+     * Returns whether a test that failed passes without the mutant. After a timeout it must pass
+     * now, not only earlier, and then fail with the mutant a second time.
+     */
+    private boolean isDueToMutant(Jvm jvm, Path classes, String test, Result failure)
+            throws IOException, InterruptedException {
+        List<String> arguments = List.of("tests", test);
+        if (!failure.timedOut()) {
+            return isClean(jvm, classes, test, arguments);
         }
+        return runWithout(jvm, classes, test, arguments)
+                && run(jvm, classes, arguments, classes.resolveSibling("repeat.log")).isCaught();
+    }
+
+    /** Runs the candidate tests until one fails. */
+    Result bySearch(Mutant mutant, Path classes) throws IOException, InterruptedException {
         List<String> tests = new CandidateTests(root).forMutant(mutant);
         Path log = classes.resolveSibling("tests.log");
         double used = 0;
@@ -96,9 +138,8 @@ final class MutantRunner {
             if (at < 0) {
                 throw new IllegalStateException("the test process did not start; see " + log);
             }
-            if (isClean(testkit, failed, List.of("tests", failed))) {
-                String shown = trail.by().substring(failed.lastIndexOf('.') + 1);
-                return new Result(shown.replaceFirst("#", "."), 0, used);
+            if (isDueToMutant(testkit, classes, failed, trail)) {
+                return new Result(withoutPackage(trail.by()), 0, used);
             }
             tests = tests.subList(at + 1, tests.size());
         }
@@ -117,7 +158,8 @@ final class MutantRunner {
             next += trail.seeds();
             long last = next - 1;
             if (trail.by() == null
-                    || isClean(testkit, "seed " + last, seeds(last, 1, Integer.MAX_VALUE))) {
+                    || isClean(
+                            testkit, classes, "seed " + last, seeds(last, 1, Integer.MAX_VALUE))) {
                 return new Result(trail.by(), next - from, used);
             }
         }
@@ -143,35 +185,39 @@ final class MutantRunner {
         return failing;
     }
 
-    private boolean isClean(Jvm jvm, String what, List<String> arguments)
+    private boolean isClean(Jvm jvm, Path classes, String what, List<String> arguments)
             throws IOException, InterruptedException {
         Boolean clean = cleanWithout.get(what);
-        if (clean == null) {
-            Path log = root.resolve("raft-testkit/target/mutants/without.log");
-            clean = !run(jvm, null, arguments, log).isCaught();
-            cleanWithout.put(what, clean);
-        }
-        return clean;
+        return clean == null ? runWithout(jvm, classes, what, arguments) : clean;
+    }
+
+    private boolean runWithout(Jvm jvm, Path classes, String what, List<String> arguments)
+            throws IOException, InterruptedException {
+        boolean clean =
+                !run(jvm, null, arguments, classes.resolveSibling("without.log")).isCaught();
+        // A test that has failed once without a mutant proves nothing afterwards.
+        return cleanWithout.merge(what, clean, Boolean::logicalAnd);
     }
 
     private Result run(Jvm jvm, @Nullable Path classes, List<String> arguments, Path log)
             throws IOException, InterruptedException {
         String path =
-                classes == null ? jvm.classPath() : classes + File.pathSeparator + jvm.classPath();
-        List<String> command =
-                new ArrayList<>(
-                        List.of(
-                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                                "-ea",
-                                "-Xmx1g",
-                                "-XX:+UseSerialGC",
-                                "-Xshare:auto",
-                                jvm.option(),
-                                "-Dlogback.configurationFile="
-                                        + root.resolve(".mvn/logback-test.xml"),
-                                "-cp",
-                                path,
-                                MutantProcess.class.getName()));
+                Stream.of(
+                                archive.libraries(),
+                                classes == null ? "" : classes.toString(),
+                                jvm.classPath())
+                        .flatMap(part -> Stream.of(part.split(File.pathSeparator)))
+                        .filter(entry -> !entry.isEmpty())
+                        .distinct()
+                        .collect(Collectors.joining(File.pathSeparator));
+        List<String> command = MutantProcess.command(root);
+        command.addAll(
+                List.of(
+                        archive.option(),
+                        jvm.option(),
+                        "-cp",
+                        path,
+                        MutantProcess.class.getName()));
         command.addAll(arguments);
         Files.createDirectories(log.getParent());
         Process process =
@@ -200,6 +246,9 @@ final class MutantRunner {
                     case MutantProcess.CAUGHT -> {
                         return new Result(fields[3], count, cpuSeconds);
                     }
+                    case MutantProcess.TIMED_OUT -> {
+                        return new Result(fields[3], count, cpuSeconds, true);
+                    }
                     case MutantProcess.CLEAN -> {
                         return new Result(null, count, cpuSeconds);
                     }
@@ -212,7 +261,7 @@ final class MutantRunner {
         }
         // A mutant may also exhaust memory or deadlock.
         return new Result(
-                at + ", where the process ended with " + process.waitFor(), 1, cpuSeconds);
+                at + ", where the process ended with " + process.waitFor(), 1, cpuSeconds, true);
     }
 
     private static final class Watchdog extends Thread {

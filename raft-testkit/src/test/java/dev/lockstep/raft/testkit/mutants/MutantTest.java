@@ -48,6 +48,17 @@ class MutantTest {
     }
 
     @Test
+    void hintsKeepTheirOrderAndNameNoRequiredTest() {
+        Mutant mutant = parse("7: t\n~ ATest#one\n~ b BTest\n@ raft-core/src/A.java\n- a\n");
+        assertThat(mutant.test()).isNull();
+        assertThat(mutant.hints())
+                .containsExactly(
+                        new NamedTest("raft-core", "ATest#one"), new NamedTest("b", "BTest"));
+        assertThatThrownBy(() -> parse("7: t\n? ATest\n~ BTest\n@ a/src/A.java\n- a\n"))
+                .hasMessageContaining("both a '?' line and a '~' line");
+    }
+
+    @Test
     void matchingIgnoresWhitespace() {
         Edit edit = new Edit("A.java", "if (a && b.c(d)) {", "if (a) {");
         assertThat(edit.applyTo("x;\nif (a\n    &&b\n .c( d )){ y; }", "mutant"))

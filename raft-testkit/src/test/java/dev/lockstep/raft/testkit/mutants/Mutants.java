@@ -6,8 +6,14 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -22,8 +28,11 @@ final class Mutants {
               numbers          Mutants to run, such as 3 9b 14-20. Default: all in raft-testkit/mutants.d.
               --simulate-only  Run simulation seeds but no tests.
               --tests-only     Run tests but no simulation seeds.
+              --no-search      Run only the tests that the mutants name in '?' and '~' lines.
+              --no-build       Use the compiled classes as they are, without running Maven.
+              --jobs N         Mutants to run at once. Default: 1.
               --budget M       CPU minutes of seeds for a mutant that no test catches. Default: 60.
-              --beside S       CPU seconds of seeds for a mutant that a test catches. Default: 30.
+              --beside S       CPU seconds of seeds for a mutant that a test catches. Default: 0.
               --from N         First seed. Default: 1.
               --list           List the mutants without running them.
               --compile-only   Only compile each mutant, into raft-testkit/target/mutants/NUMBER/classes.
@@ -35,13 +44,19 @@ final class Mutants {
     private final PrintStream out;
     private boolean tests = true;
     private boolean seeds = true;
+    private boolean search = true;
+    private int jobs = 1;
     private boolean list;
     private boolean compileOnly;
     private long budgetSeconds = 3_600;
-    private long besideSeconds = 30;
+    private long besideSeconds;
     private long from = 1;
     private final List<String> wanted = new ArrayList<>();
-    private final List<Row> rows = new ArrayList<>();
+    private final List<Row> rows = new CopyOnWriteArrayList<>();
+    private final List<String> broken = new CopyOnWriteArrayList<>();
+
+    /** By class path. A compiler is reused because it keeps its libraries open. */
+    private final Map<String, MutantCompiler> compilers = new HashMap<>();
 
     private record Row(Mutant mutant, MutantRunner.Result tests, MutantRunner.Result seeds) {
         boolean isCaught() {
@@ -103,6 +118,10 @@ final class Mutants {
                     "ignored because they also fail without a mutant: " + hunter.failingWithout());
         }
         out.println(sum());
+        if (!broken.isEmpty()) {
+            out.println("could not be run: " + String.join(" ", broken));
+            return 2;
+        }
         return rows.stream().allMatch(Row::isCaught) ? 0 : 1;
     }
 
@@ -111,6 +130,12 @@ final class Mutants {
             switch (arguments[i]) {
                 case "--simulate-only" -> tests = false;
                 case "--tests-only" -> seeds = false;
+                case "--no-search" -> {
+                    search = false;
+                    seeds = false;
+                }
+                case "--no-build" -> {} // handled by the script
+                case "--jobs" -> jobs = Math.max(1, (int) number(arguments, ++i));
                 case "--list" -> list = true;
                 case "--compile-only" -> compileOnly = true;
                 case "--budget" -> budgetSeconds = (long) (60 * number(arguments, ++i));
@@ -157,12 +182,25 @@ final class Mutants {
             mutant.applyTo(root); // fail early if a mutant no longer applies
         }
         out.printf(ROW, "no", "mutant", "caught by test", "core-s", "by seed", "seeds", "core-s");
+        new ClassArchive(root, System.getProperty("java.class.path")).create();
+        ExecutorService workers = Executors.newFixedThreadPool(jobs);
         for (Mutant mutant : mutants) {
+            workers.execute(() -> evaluateOrReport(hunter, mutant));
+        }
+        workers.shutdown();
+        workers.awaitTermination(Long.MAX_VALUE, TimeUnit.SECONDS);
+    }
+
+    private void evaluateOrReport(MutantRunner hunter, Mutant mutant) {
+        try {
             evaluate(hunter, mutant, compile(hunter, mutant));
+        } catch (IOException | InterruptedException | RuntimeException | Error e) {
+            broken.add(mutant.id());
+            out.println(mutant + " could not be run: " + e);
         }
     }
 
-    private Path compile(MutantRunner runner, Mutant mutant) throws IOException {
+    private synchronized Path compile(MutantRunner runner, Mutant mutant) throws IOException {
         Path classes = root.resolve("raft-testkit/target/mutants/" + mutant.id() + "/classes");
         delete(classes.getParent());
         NamedTest test = mutant.test();
@@ -170,13 +208,9 @@ final class Mutants {
                 test == null
                         ? System.getProperty("java.class.path")
                         : runner.classPathOf(test.module());
-        try (MutantCompiler compiler = new MutantCompiler(root, classPath)) {
-            if (test == null) {
-                compiler.compileModules(mutant, classes);
-            } else {
-                compiler.compileChanged(mutant, classes);
-            }
-        }
+        compilers
+                .computeIfAbsent(classPath, path -> new MutantCompiler(root, path))
+                .compile(mutant, classes);
         return classes;
     }
 
@@ -184,11 +218,17 @@ final class Mutants {
             throws IOException, InterruptedException {
         MutantRunner.Result byTests = new MutantRunner.Result(null, 0, 0);
         if (tests) {
-            byTests = hunter.byTests(mutant, classes);
+            byTests = hunter.byNamedTests(mutant, classes);
+        }
+        if (tests && search && mutant.test() == null && !byTests.isCaught()) {
+            MutantRunner.Result found = hunter.bySearch(mutant, classes);
+            byTests =
+                    new MutantRunner.Result(
+                            found.by(), 0, byTests.cpuSeconds() + found.cpuSeconds());
         }
         MutantRunner.Result bySeeds = new MutantRunner.Result(null, 0, 0);
-        if (seeds && mutant.isSimulated()) {
-            long budget = byTests.isCaught() ? besideSeconds : budgetSeconds;
+        long budget = byTests.isCaught() ? besideSeconds : budgetSeconds;
+        if (seeds && mutant.isSimulated() && budget > 0) {
             bySeeds = hunter.bySeeds(classes, from, budget);
         }
         Row row = new Row(mutant, byTests, bySeeds);

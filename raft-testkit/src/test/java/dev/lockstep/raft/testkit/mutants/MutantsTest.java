@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,6 +48,37 @@ class MutantsTest {
         }
     }
 
+    @Test
+    void moduleIsCompiledOnlyIfAMutantChangesADeclaration(@TempDir Path project) throws Exception {
+        Path sources = Files.createDirectories(project.resolve("m/src/main/java"));
+        Files.writeString(
+                sources.resolve("A.java"),
+                "class A { static final int N = 1; int f() { return 2; } }");
+        Files.writeString(sources.resolve("B.java"), "class B { int n = A.N; }");
+        Path original = project.resolve("m/target/classes");
+        try (MutantCompiler compiler = new MutantCompiler(project, original.toString())) {
+            compiler.compile(replacing("2", "2"), project.resolve("first"));
+            Files.createDirectories(original.getParent());
+            Files.move(project.resolve("first"), original);
+            compiler.compile(replacing("2", "3"), project.resolve("body"));
+            compiler.compile(replacing("1", "3"), project.resolve("constant"));
+        }
+        assertThat(project.resolve("body/A.class")).exists();
+        assertThat(project.resolve("body/B.class")).doesNotExist();
+        assertThat(project.resolve("constant/B.class")).exists();
+    }
+
+    private static Mutant replacing(String find, String replacement) {
+        return Mutant.parse(
+                "test",
+                List.of(
+                        "1: t",
+                        "? ATest",
+                        "@ m/src/main/java/A.java",
+                        "- " + find,
+                        "+ " + replacement));
+    }
+
     /** The other modules are built after this one. */
     @Test
     @Tag("long")
@@ -82,8 +114,8 @@ class MutantsTest {
         MutantRunner.Result trail;
         try (MutantCompiler compiler = new MutantCompiler(root, classPath)) {
             Path classes = folder.resolve("classes");
-            compiler.compileModules(mutant, classes);
-            trail = hunter.byTests(mutant, classes);
+            compiler.compile(mutant, classes);
+            trail = hunter.bySearch(mutant, classes);
             if (!trail.isCaught()) {
                 trail = hunter.bySeeds(classes, 1, SEEDS_CPU_SECONDS);
             }
