@@ -313,9 +313,10 @@ public final class Applier {
         if (durable != null && durable.holds(entry.index())) {
             return durable.replayResult(entry);
         }
-        Payload result =
-                collector.apply(
-                        machine, new Command(entry.position(), entry.timestampMillis(), command));
+        // Java 17's escape analysis removes both objects only if the inner one is created first.
+        LogPosition position = entry.position();
+        long timestampMillis = entry.timestampMillis();
+        Payload result = collector.apply(machine, new Command(position, timestampMillis, command));
         untimedCommands++;
         load.ran();
         if (durable != null) {
