@@ -12,7 +12,6 @@ import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.HostQuestion;
 import dev.lockstep.raft.message.Message;
-import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
@@ -145,14 +144,16 @@ class FrameCodecTest {
             Wire.Envelope.Builder envelope = wire.getEnvelopeBuilder(0);
             envelope.setUnknownFields(LATER_FIELD);
             if (sent.message() instanceof AppendEntries) {
-                envelope.getAppendEntriesBuilder().setUnknownFields(LATER_FIELD);
                 envelope.getAppendEntriesBuilder()
                         .getEntriesBuilderList()
                         .forEach(entry -> entry.setUnknownFields(LATER_FIELD));
-            } else if (sent.message() instanceof ProposalReply) {
-                envelope.getProposalReplyBuilder().setUnknownFields(LATER_FIELD);
-            } else if (sent.message() instanceof FoundingState) {
-                envelope.getFoundingStateBuilder().setUnknownFields(LATER_FIELD);
+            }
+            for (var field : envelope.getAllFields().entrySet()) {
+                if (field.getValue() instanceof com.google.protobuf.Message message) {
+                    envelope.setField(
+                            field.getKey(),
+                            message.toBuilder().setUnknownFields(LATER_FIELD).build());
+                }
             }
             byte[] body = wire.setUnknownFields(LATER_FIELD).build().toByteArray();
             assertThat(codec.decodeEnvelope(body)).isEqualTo(sent);
