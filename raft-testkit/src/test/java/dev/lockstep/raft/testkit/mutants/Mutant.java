@@ -163,9 +163,6 @@ record Mutant(
         NamedTest test = testLine == null ? null : parseTest(origin, testLine, edits.get(0));
         List<NamedTest> hints =
                 hintLines.stream().map(line -> parseTest(origin, line, edits.get(0))).toList();
-        if (test != null && !hints.isEmpty()) {
-            throw new IllegalArgumentException(origin + " has both a '?' line and a '~' line");
-        }
         Mutant mutant =
                 new Mutant(header.group(1), header.group(2), List.copyOf(edits), test, hints);
         if (test == null && !mutant.isSimulated()) {

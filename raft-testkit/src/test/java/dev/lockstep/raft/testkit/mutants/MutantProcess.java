@@ -40,6 +40,9 @@ final class MutantProcess {
     /** A failure that a busy machine can also cause. */
     static final String TIMED_OUT = "timed out";
 
+    /** A failure that is due to classes compiled from different sources. */
+    static final String MISMATCH = "mismatch";
+
     private static final Pattern TIMEOUT = Pattern.compile("(?i)time(d ?)?out|deadline|within");
 
     /** A test class or seed that exceeds this is assumed to loop forever. */
@@ -146,14 +149,20 @@ final class MutantProcess {
         if (why != null) {
             why.printStackTrace();
         }
-        say(mentionsTimeout(why) ? TIMED_OUT : CAUGHT, seeds, by);
+        say(kindOf(why), seeds, by);
         end(0);
     }
 
-    private static boolean mentionsTimeout(Throwable failure) {
-        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-                .limit(100) // causes may form a cycle
-                .anyMatch(cause -> TIMEOUT.matcher(cause.toString()).find());
+    private static String kindOf(Throwable failure) {
+        List<Throwable> causes =
+                Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                        .limit(100) // causes may form a cycle
+                        .toList();
+        if (causes.stream().anyMatch(IncompatibleClassChangeError.class::isInstance)) {
+            return MISMATCH;
+        }
+        boolean timedOut = causes.stream().anyMatch(e -> TIMEOUT.matcher(e.toString()).find());
+        return timedOut ? TIMED_OUT : CAUGHT;
     }
 
     /** Halts, so that leftover threads and shutdown hooks cannot delay the exit. */

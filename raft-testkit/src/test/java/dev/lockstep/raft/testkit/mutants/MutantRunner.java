@@ -249,6 +249,9 @@ final class MutantRunner {
                     case MutantProcess.TIMED_OUT -> {
                         return new Result(fields[3], count, cpuSeconds, true);
                     }
+                    case MutantProcess.MISMATCH ->
+                            throw new IllegalStateException(
+                                    "the classes do not match; rebuild them, and see " + log);
                     case MutantProcess.CLEAN -> {
                         return new Result(null, count, cpuSeconds);
                     }

@@ -54,8 +54,6 @@ class MutantTest {
         assertThat(mutant.hints())
                 .containsExactly(
                         new NamedTest("raft-core", "ATest#one"), new NamedTest("b", "BTest"));
-        assertThatThrownBy(() -> parse("7: t\n? ATest\n~ BTest\n@ a/src/A.java\n- a\n"))
-                .hasMessageContaining("both a '?' line and a '~' line");
     }
 
     @Test
