@@ -122,19 +122,6 @@ final class BenchedCore implements Effect.Runner {
     }
 
     @Override
-    public void admitted(Effect.Admitted effect) {
-        effects++;
-    }
-
-    @Override
-    public void refused(Effect.Refused effect) {
-        throw new IllegalStateException("unexpected rejection in a benchmark: " + effect);
-    }
-
-    @Override
-    public void forward(Effect.Forward effect) {}
-
-    @Override
     public void readReady(Effect.ReadReady effect) {}
 
     @Override

@@ -1,7 +1,6 @@
 package dev.lockstep.raft.benchmarks;
 
 import dev.lockstep.raft.core.event.Event;
-import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.PreVoteReply;
@@ -54,8 +53,11 @@ public class CoreBenchmark {
         }
 
         private long commit(int proposals) {
+            server.step(Event.Proposing.INSTANCE);
             for (int i = 0; i < proposals; i++) {
-                server.step(new Event.Propose(Ticket.local(++id), COMMAND));
+                if (server.core.propose(EntryKind.COMMAND, COMMAND, false) != null) {
+                    throw new IllegalStateException("the leader refused a proposal");
+                }
             }
             server.drain();
             server.sync();

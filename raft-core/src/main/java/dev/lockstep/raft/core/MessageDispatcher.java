@@ -1,7 +1,5 @@
 package dev.lockstep.raft.core;
 
-import dev.lockstep.raft.core.event.Effect;
-import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.core.role.RaftState;
 import dev.lockstep.raft.core.role.RoleManager;
 import dev.lockstep.raft.message.AppendEntries;
@@ -9,7 +7,6 @@ import dev.lockstep.raft.message.AppendRejected;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.FetchEntry;
 import dev.lockstep.raft.message.FetchSnapshot;
-import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.HeartbeatReply;
@@ -165,10 +162,6 @@ final class MessageDispatcher {
         } else if (message instanceof RequestReadIndex request) {
             state.outbox.send(
                     from, new ReadIndexReply(state.terms.current(), request.id(), false, 0));
-        } else if (message instanceof ForwardProposal forward) {
-            state.outbox.add(
-                    new Effect.Refused(
-                            new Ticket(from, forward.id()), Effect.Refused.Reason.NO_LEADER));
         }
     }
 }

@@ -2,6 +2,7 @@ package dev.lockstep.raft.core;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.Refusal;
 import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.core.log.CommandTracker;
 import dev.lockstep.raft.core.progress.PeerReport;
@@ -14,13 +15,16 @@ import dev.lockstep.raft.core.state.BootstrapState;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.FounderSource;
 import dev.lockstep.raft.core.state.Readiness;
+import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.ReplicaClosed;
+import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PeerProgress;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.RecoveredReplica;
@@ -170,21 +174,60 @@ public final class RaftCore {
         }
         if (event instanceof Event.Received received) {
             messages.receive(received.from(), received.message());
-        } else if (event instanceof Event.Propose propose) {
-            roles.current().onPropose(propose.ticket(), propose.kind(), propose.payload());
-        } else if (event instanceof Event.ProposeUrgent urgent) {
-            roles.current().onProposeUrgent(urgent.ticket(), urgent.command());
-        } else if (event instanceof Event.Read read) {
-            roles.current().onRead(Ticket.local(read.id()), read.byLease());
-        } else if (event instanceof Event.Transfer transfer) {
-            roles.current().onTransfer(transfer.id(), transfer.target());
-        } else if (event instanceof Event.ChangeMembership change) {
-            roles.current().onChangeMembership(change.id(), change.change());
         } else if (event instanceof Event.Persisted persisted) {
             storage.onPersisted(persisted.token());
         } else if (event instanceof Event.Applied applied) {
             state.commits.applied(applied.index());
             storage.evict();
+        } else if (!(event instanceof Event.Proposing)) {
+            dispatchRare(event);
+        }
+        if (roles.fault() == null) {
+            if (state.snapshots.hasPending()) {
+                state.snapshotInstaller().installPending();
+            }
+            updateReadiness();
+        }
+        if (roles.fault() == null && roles.current().deadlineNanos() <= state.env.now()) {
+            roles.current().onDeadline();
+        }
+        if (roles.fault() == null) {
+            state.histories.review();
+        }
+        assert roles.fault() != null || invariants().hold();
+    }
+
+    /**
+     * Appends a proposal after {@link #lastIndex} and returns null, or returns why not. The entry
+     * may still be overwritten. A batch of calls follows one {@link Event.Proposing}, and takes its
+     * time.
+     *
+     * @param isUrgent whether it is a keep-alive, which may exceed the leader's limits slightly
+     */
+    public @Nullable Refusal propose(EntryKind kind, Payload payload, boolean isUrgent) {
+        return roles.current() instanceof Leader leading && roles.fault() == null
+                ? leading.propose(kind, payload, isUrgent)
+                : Refusal.NO_LEADER;
+    }
+
+    /**
+     * Appends a forwarded proposal like a local one, but only in the term in which it was sent. The
+     * first message of a run is also delivered as an event, which appends nothing.
+     */
+    public @Nullable Refusal propose(ReplicaId from, ForwardProposal forward) {
+        return forward.term() != term() || state.histories.isSuspect(from, forward)
+                ? Refusal.NO_LEADER
+                : propose(forward.kind(), forward.payload(), forward.isUrgent());
+    }
+
+    /** Handles the events that are not part of every write. */
+    private void dispatchRare(Event event) {
+        if (event instanceof Event.Read read) {
+            roles.current().onRead(Ticket.local(read.id()), read.byLease());
+        } else if (event instanceof Event.Transfer transfer) {
+            roles.current().onTransfer(transfer.id(), transfer.target());
+        } else if (event instanceof Event.ChangeMembership change) {
+            roles.current().onChangeMembership(change.id(), change.change());
         } else if (event instanceof Event.Applying) {
             state.health.machine.progressed(state.env.now());
         } else if (event instanceof Event.Loaded loaded) {
@@ -241,19 +284,6 @@ public final class RaftCore {
         } else if (event instanceof Event.Failed failed) {
             roles.halt(failed.fault());
         }
-        if (roles.fault() == null) {
-            if (state.snapshots.hasPending()) {
-                state.snapshotInstaller().installPending();
-            }
-            updateReadiness();
-        }
-        if (roles.fault() == null && roles.current().deadlineNanos() <= state.env.now()) {
-            roles.current().onDeadline();
-        }
-        if (roles.fault() == null) {
-            state.histories.review();
-        }
-        assert roles.fault() != null || invariants().hold();
     }
 
     private Invariants invariants() {
@@ -656,7 +686,6 @@ public final class RaftCore {
 
     /** Releases all memory that is not required, regardless of the configured cache size. */
     public void freeMemory() {
-        state.outbox.shrink();
         state.log.evictAll(evictableIndex());
     }
 }

@@ -20,7 +20,6 @@ import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.runtime.replica.Replica;
-import dev.lockstep.raft.runtime.replica.SessionQuota;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventLoop;
@@ -302,9 +301,7 @@ final class GroupOpener {
                             clock.nanoTime());
             replica =
                     new Replica(
-                            group,
                             core,
-                            request.handle().coreLoop(),
                             store,
                             readLoop,
                             request.snapshotLoop(),
@@ -313,8 +310,8 @@ final class GroupOpener {
                             state,
                             request.handle(),
                             options,
-                            request.handle().lifecycle().listeners().after(listener));
-            SessionQuota.install(replica, sessionMemory);
+                            request.handle().lifecycle().listeners().after(listener),
+                            sessionMemory);
             SnapshotMeta snapshot = recovered.snapshot();
             if (snapshot != null) {
                 replica.restore(snapshot);

@@ -1,7 +1,9 @@
 package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.message.AttributesReply;
+import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.RequestAttributes;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
@@ -92,15 +94,17 @@ final class TransportReceiver implements Transport.Receiver {
         } else if (envelope.message() instanceof AttributesReply reply) {
             loops.first().post(() -> attributes.onReply(envelope.from().node(), reply));
         } else {
-            loops.loopOf(envelope.group()).received(envelope);
+            loops.loopOf(envelope.group()).received(List.of(envelope));
         }
     }
 
     @Override
     public void receivedRun(List<Envelope> run) {
         Envelope first = run.get(0);
-        if (loops.loopOf(first.group()).takesRun(run)) {
+        if (first.message() instanceof ForwardProposal
+                || first.message() instanceof ProposalReply) {
             failureDetector.heard(first.from().node());
+            loops.loopOf(first.group()).received(run);
         } else {
             run.forEach(this::received);
         }

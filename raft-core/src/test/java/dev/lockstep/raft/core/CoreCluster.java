@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
-import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.core.log.Configurations;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.Message;
@@ -17,7 +16,6 @@ import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.MembershipFormat;
 import dev.lockstep.raft.model.NodeId;
-import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
 import java.util.ArrayList;
@@ -265,15 +263,14 @@ final class CoreCluster {
             // Reads and forwarded writes end a deferral, so they are rare.
             for (CoreServer leader : servers) {
                 if (leader.leads() && (!calm || random.nextInt(20) == 0)) {
-                    leader.step(
-                            new Event.Propose(Ticket.local(++clientIds), Payload.of(clientIds)));
+                    leader.propose(++clientIds);
                 }
             }
         } else if (what < 88) {
             if (calm && random.nextInt(20) > 0) {
                 return; // leaves the others time to catch up
             }
-            server.step(new Event.Propose(Ticket.local(++clientIds), Payload.of(clientIds)));
+            server.propose(++clientIds);
         } else if (what < 92) {
             checks.readBegins(++clientIds);
             server.step(new Event.Read(clientIds));
@@ -479,7 +476,7 @@ final class CoreCluster {
         CoreServer to = servers.get(flight.to());
         boolean lost = cut[number(flight.from())][flight.to()] || (!calm && chance(dropRate));
         if (!lost && to.isUp()) {
-            to.step(new Event.Received(flight.from(), flight.message()));
+            to.receive(flight.from(), flight.message());
         }
     }
 

@@ -3,9 +3,10 @@ package dev.lockstep.raft.core;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.PersistToken;
-import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.event.Refusal;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.PreVoteReply;
 import dev.lockstep.raft.message.VoteReply;
@@ -295,8 +296,28 @@ public final class CoreProbe extends DefaultEffectRunner {
         receive(from, new AppendEntries(term, previous, entries, commit));
     }
 
-    void propose(long id) {
-        event(new Event.Propose(Ticket.local(id), Payload.of(id)));
+    /** Proposes a command without a drain after it, and returns null if it was appended. */
+    Refusal offer(Payload command) {
+        step(Event.Proposing.INSTANCE);
+        return core.propose(EntryKind.COMMAND, command, false);
+    }
+
+    Refusal propose(Payload command) {
+        Refusal refusal = offer(command);
+        drain();
+        return refusal;
+    }
+
+    Refusal propose(long id) {
+        return propose(Payload.of(id));
+    }
+
+    /** Delivers a forwarded proposal as a host does, and returns null if it was appended. */
+    Refusal forwarded(int from, ForwardProposal forward) {
+        step(new Event.Received(id(from), forward));
+        Refusal refusal = core.propose(id(from), forward);
+        drain();
+        return refusal;
     }
 
     void read(long id) {

@@ -3,11 +3,16 @@ package dev.lockstep.raft.core;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.PersistToken;
+import dev.lockstep.raft.core.event.Refusal;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.message.ForwardProposal;
+import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
@@ -120,6 +125,35 @@ final class CoreServer implements Effect.Runner, SnapshotTask.Runner {
         lastIndexBefore = core.last().index();
         dirty = true;
         cluster.checks.stepped(this);
+    }
+
+    /** Appends a client's command, or forwards it, as a host does. */
+    void propose(long clientId) {
+        step(Event.Proposing.INSTANCE);
+        Payload command = Payload.of(clientId);
+        ReplicaId leader = core.leader();
+        if (core.role() == Role.FOLLOWER && leader != null) {
+            cluster.send(id, leader, new ForwardProposal(core.term(), clientId, command));
+        } else {
+            proposed(core.propose(EntryKind.COMMAND, command, false));
+        }
+    }
+
+    void receive(ReplicaId from, Message message) {
+        step(new Event.Received(from, message));
+        if (message instanceof ForwardProposal forward) {
+            proposed(core.propose(from, forward));
+        }
+    }
+
+    private void proposed(Refusal refusal) {
+        if (refusal == null) {
+            cluster.admitted++;
+            lastIndexBefore = core.lastIndex();
+            cluster.checks.stepped(this);
+        } else {
+            cluster.refused++;
+        }
     }
 
     void drain() {
@@ -295,21 +329,6 @@ final class CoreServer implements Effect.Runner, SnapshotTask.Runner {
     @Override
     public void load(Effect.Load effect) {
         loads.addLast(effect);
-    }
-
-    @Override
-    public void admitted(Effect.Admitted effect) {
-        cluster.admitted++;
-    }
-
-    @Override
-    public void refused(Effect.Refused effect) {
-        cluster.refused++;
-    }
-
-    @Override
-    public void forward(Effect.Forward effect) {
-        cluster.send(id, effect.leader(), effect.message());
     }
 
     @Override

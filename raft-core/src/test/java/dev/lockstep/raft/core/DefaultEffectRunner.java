@@ -28,21 +28,6 @@ abstract class DefaultEffectRunner implements Effect.Runner {
     }
 
     @Override
-    public void admitted(Effect.Admitted effect) {
-        onEffect(effect);
-    }
-
-    @Override
-    public void refused(Effect.Refused effect) {
-        onEffect(effect);
-    }
-
-    @Override
-    public void forward(Effect.Forward effect) {
-        onEffect(effect);
-    }
-
-    @Override
     public void readReady(Effect.ReadReady effect) {
         onEffect(effect);
     }

@@ -9,7 +9,6 @@ import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.core.event.SnapshotTask;
-import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.ForwardProposal;
@@ -201,7 +200,7 @@ class DeferredAppendTest {
     @Test
     void largeCommandIsNotDeferred() {
         CoreProbe leader = busyLeader(OPTIONS);
-        leader.event(new Event.Propose(Ticket.local(1), Payload.wrap(new byte[4096])));
+        leader.propose(Payload.wrap(new byte[4096]));
         assertThat(appendsTo(leader, 3)).containsExactly(List.of(3L));
     }
 
@@ -223,7 +222,7 @@ class DeferredAppendTest {
     @Test
     void followerWithClientsGetsEntriesAtOnceUntilTheyAreGone() {
         CoreProbe leader = busyLeader(OPTIONS);
-        leader.receive(3, new ForwardProposal(TERM, 1, EntryKind.COMMAND, Payload.of(1)));
+        leader.forwarded(3, new ForwardProposal(TERM, 1, EntryKind.COMMAND, Payload.of(1)));
         for (int interval = 0; interval < 100; interval++) {
             commitWith(leader, 2);
             assertThat(isDeferring(leader)).isFalse();

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
-import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.event.Refusal;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.Heartbeat;
@@ -41,14 +41,10 @@ class FullDiskTest {
         CoreProbe leader = CoreProbe.settledLeader(3, 5);
         leader.event(FULL);
         long last = leader.core.last().index();
-        leader.event(new Event.Propose(Ticket.local(1), Payload.EMPTY));
-        assertThat(leader.effects(Effect.Refused.class))
-                .containsExactly(
-                        new Effect.Refused(Ticket.local(1), Effect.Refused.Reason.DISK_FULL));
+        assertThat(leader.propose(Payload.EMPTY)).isEqualTo(Refusal.DISK_FULL);
         assertThat(leader.core.last().index()).isEqualTo(last);
         leader.event(SPACE_FREED);
-        leader.event(new Event.Propose(Ticket.local(2), Payload.EMPTY));
-        assertThat(leader.effects(Effect.Admitted.class)).hasSize(1);
+        assertThat(leader.propose(Payload.EMPTY)).isNull();
     }
 
     @Test

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
-import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
@@ -57,7 +56,8 @@ final class HistoryWorld {
         }
 
         void propose(Payload command) {
-            step(new Event.Propose(Ticket.IN_ORDER, EntryKind.COMMAND, command));
+            step(Event.Proposing.INSTANCE);
+            core.propose(EntryKind.COMMAND, command, false);
         }
 
         private void step(Event event) {

@@ -9,7 +9,6 @@ import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.core.event.SnapshotTask.WarnOfLag.Cause;
-import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.FetchSnapshot;
 import dev.lockstep.raft.message.HeartbeatReply;
@@ -140,7 +139,7 @@ class LargeStateTest {
             if (thirdResponds) {
                 leader.receive(3, new HeartbeatReply(5, 0));
             }
-            leader.event(new Event.Propose(Ticket.local(leader.core.last().index()), COMMAND));
+            leader.propose(COMMAND);
             leader.syncAll();
             leader.receive(2, new AppendAccepted(5, leader.core.last().index()));
             runSnapshotTasks();

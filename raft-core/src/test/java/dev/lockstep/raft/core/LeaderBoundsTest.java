@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
-import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.event.Refusal;
 import dev.lockstep.raft.core.read.ReadQueue;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
@@ -22,6 +22,8 @@ import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -30,12 +32,17 @@ class LeaderBoundsTest {
     private static final int SIZE = 100;
     private static final int WEIGHT = Entry.OVERHEAD_BYTES + SIZE;
 
-    private static Event propose(long id) {
-        return new Event.Propose(Ticket.local(id), Payload.wrap(new byte[SIZE]));
+    private final List<Refusal> answers = new ArrayList<>();
+
+    private void propose(CoreProbe leader) {
+        answers.add(leader.propose(Payload.wrap(new byte[SIZE])));
     }
 
-    private static int admitted(CoreProbe leader) {
-        return leader.effects(Effect.Admitted.class).size();
+    /** Returns the number of proposals appended since the last call. */
+    private int admitted() {
+        int count = Collections.frequency(answers, null);
+        answers.removeIf(refusal -> refusal == null);
+        return count;
     }
 
     @Test
@@ -43,22 +50,22 @@ class LeaderBoundsTest {
         RaftOptions options = CoreProbe.OPTIONS.with().maxUncommittedBytes(3 * WEIGHT).build();
         CoreProbe leader = CoreProbe.settledLeader(options, 3, 5);
         for (int i = 0; i < 5; i++) {
-            leader.event(propose(i));
+            propose(leader);
         }
-        assertThat(admitted(leader)).isEqualTo(3);
+        assertThat(admitted()).isEqualTo(3);
         leader.receive(2, new AppendAccepted(5, 3));
         leader.syncAll();
         assertThat(leader.core.commitIndex()).isEqualTo(3);
         for (int i = 5; i < 10; i++) {
-            leader.event(propose(i));
+            propose(leader);
         }
-        assertThat(admitted(leader)).as("the commit freed capacity").isEqualTo(2);
+        assertThat(admitted()).as("the commit freed capacity").isEqualTo(2);
         leader.receive(2, new AppendAccepted(5, 6));
         leader.syncAll();
         for (int i = 10; i < 15; i++) {
-            leader.event(propose(i));
+            propose(leader);
         }
-        assertThat(admitted(leader)).as("all is committed").isEqualTo(3);
+        assertThat(admitted()).as("all is committed").isEqualTo(3);
     }
 
     @Test
@@ -73,19 +80,17 @@ class LeaderBoundsTest {
         leader.syncAll();
         leader.event(new Event.Applied(1));
         for (int i = 2; i <= 5; i++) {
-            leader.event(propose(i));
+            propose(leader);
             leader.receive(2, new AppendAccepted(5, i));
             leader.syncAll();
         }
         assertThat(leader.core.commitIndex()).isEqualTo(4);
-        assertThat(admitted(leader)).isEqualTo(3);
+        assertThat(admitted()).isEqualTo(3);
         assertThat(leader.core.unappliedBytes()).isEqualTo(3L * WEIGHT);
-        assertThat(leader.effects(Effect.Refused.class))
-                .containsExactly(
-                        new Effect.Refused(Ticket.local(5), Effect.Refused.Reason.OVERLOADED));
+        assertThat(answers).containsExactly(Refusal.OVERLOADED);
         leader.event(new Event.Applied(2));
-        leader.event(propose(6));
-        assertThat(admitted(leader)).as("the apply freed capacity").isEqualTo(1);
+        propose(leader);
+        assertThat(admitted()).as("the apply freed capacity").isEqualTo(1);
         leader.receive(2, new AppendAccepted(5, 5));
         leader.syncAll();
         for (int i = 3; i <= 5; i++) {
@@ -102,9 +107,9 @@ class LeaderBoundsTest {
         leader.receive(2, new AppendAccepted(5, 4));
         assertThat(leader.core.commitIndex()).isEqualTo(4);
         for (int i = 0; i < 5; i++) {
-            leader.event(propose(i));
+            propose(leader);
         }
-        assertThat(admitted(leader)).isEqualTo(2);
+        assertThat(admitted()).isEqualTo(2);
     }
 
     @Test
@@ -203,8 +208,8 @@ class LeaderBoundsTest {
         candidate.receive(2, new RequestReadIndex(5, 77));
         assertThat(candidate.sentTo(2, ReadIndexReply.class))
                 .containsExactly(new ReadIndexReply(5, 77, false, 0));
-        candidate.receive(2, new ForwardProposal(5, 78, Payload.of(1)));
-        assertThat(candidate.effects(Effect.Refused.class)).hasSize(1);
+        assertThat(candidate.forwarded(2, new ForwardProposal(5, 78, Payload.of(1))))
+                .isEqualTo(Refusal.NO_LEADER);
     }
 
     @Test

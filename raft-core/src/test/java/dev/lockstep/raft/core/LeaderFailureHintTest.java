@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
-import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.event.Refusal;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.HeartbeatReply;
@@ -299,12 +299,8 @@ class LeaderFailureHintTest {
         assertThat(probe.core.leader()).isNull();
         assertThat(probe.effects(Effect.RoleChanged.class))
                 .containsExactly(new Effect.RoleChanged(Role.FOLLOWER, 4, null));
-        probe.propose(1);
+        assertThat(probe.propose(1)).isEqualTo(Refusal.NO_LEADER);
         probe.read(2);
-        assertThat(probe.effects(Effect.Forward.class)).isEmpty();
-        assertThat(probe.effects(Effect.Refused.class))
-                .containsExactly(
-                        new Effect.Refused(Ticket.local(1), Effect.Refused.Reason.NO_LEADER));
         assertThat(probe.effects(Effect.ReadRefused.class)).hasSize(1);
     }
 

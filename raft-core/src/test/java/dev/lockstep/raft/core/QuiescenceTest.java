@@ -592,7 +592,7 @@ class QuiescenceTest {
         CoreProbe probe = quiescentFollower();
         probe.propose(7);
         assertThat(probe.core.isQuiescent()).isFalse();
-        assertThat(probe.effects(Effect.Forward.class)).hasSize(1);
+        assertThat(probe.core.leader()).as("to which the host forwards it").isNotNull();
         CoreProbe reader = quiescentFollower();
         reader.read(7);
         assertThat(reader.core.isQuiescent()).isFalse();

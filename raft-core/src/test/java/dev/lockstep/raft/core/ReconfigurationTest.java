@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.Refusal;
 import dev.lockstep.raft.core.role.Leader;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
@@ -555,12 +556,10 @@ class ReconfigurationTest {
     void removedLeaderStepsDownAfterItsPendingEntriesCommit() {
         CoreProbe leader = CoreProbe.settledLeader(3, 5);
         requestChange(leader, 1, change().remove("n1"));
-        leader.propose(7);
-        assertThat(leader.effects(Effect.Admitted.class)).hasSize(1);
+        assertThat(leader.propose(7)).isNull();
         accept(leader, 2, 2, 3);
         assertThat(leader.core.role()).isEqualTo(Role.LEADER);
-        leader.propose(8);
-        assertThat(leader.effects(Effect.Refused.class)).hasSize(1);
+        assertThat(leader.propose(8)).isEqualTo(Refusal.NO_LEADER);
         assertThat(refusal(leader, change().remove("n3"))).contains("being transferred");
         accept(leader, 3, 2, 3);
         assertThat(leader.core.role()).isEqualTo(Role.FOLLOWER);

@@ -13,7 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.PersistToken;
-import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.event.Refusal;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.AppendRejected;
@@ -276,29 +276,12 @@ class ReplicationTest {
     void eventsBetweenTwoDrainsShareOneWrite() {
         CoreProbe probe = CoreProbe.settledLeader(3, 5);
         for (int i = 0; i < 5; i++) {
-            probe.step(new Event.Propose(Ticket.local(i), Payload.of(i)));
+            assertThat(probe.offer(Payload.of(i))).isNull();
         }
         probe.drain();
         assertThat(probe.unsynced()).isEqualTo(1);
         assertThat(probe.sentTo(2, AppendEntries.class)).hasSize(1);
-        assertThat(probe.effects(Effect.Admitted.class))
-                .extracting(a -> a.ticket().id())
-                .containsExactly(0L, 1L, 2L, 3L, 4L);
-    }
-
-    @Test
-    void consecutiveProposalsInOrderAreAdmittedInOneEffect() {
-        CoreProbe probe = CoreProbe.settledLeader(3, 5);
-        Ticket run = Ticket.IN_ORDER;
-        for (Ticket ticket : List.of(run, run, run, Ticket.local(0), run, run)) {
-            probe.step(new Event.Propose(ticket, Payload.of("x")));
-        }
-        probe.drain();
-        assertThat(probe.effects(Effect.Admitted.class))
-                .containsExactly(
-                        new Effect.Admitted(run, at(5, 2), 3),
-                        new Effect.Admitted(Ticket.local(0), at(5, 5)),
-                        new Effect.Admitted(run, at(5, 6), 2));
+        assertThat(probe.core.last()).isEqualTo(at(5, 6));
     }
 
     // ---- a leader ----
@@ -441,9 +424,9 @@ class ReplicationTest {
             probe.propose(i);
         }
         probe.sent();
-        probe.event(new Event.Propose(Ticket.local(5), Payload.wrap(new byte[200])));
+        probe.propose(Payload.wrap(new byte[200]));
         assertThat(probe.sentTo(2, AppendEntries.class)).as("264 bytes of 1,000 / 3").isEmpty();
-        probe.event(new Event.Propose(Ticket.local(6), Payload.wrap(new byte[10])));
+        probe.propose(Payload.wrap(new byte[10]));
         assertThat(probe.sentTo(2, AppendEntries.class)).as("338 bytes").hasSize(1);
     }
 
@@ -510,38 +493,30 @@ class ReplicationTest {
         RaftOptions tight = OPTIONS.with().maxUncommittedBytes(100).maxAppendBytes(10).build();
         CoreProbe probe = CoreProbe.settledLeader(tight, 3, 5);
         Payload large = Payload.wrap(new byte[5_000]);
-        probe.event(new Event.Propose(Ticket.local(1), large));
-        probe.event(new Event.Propose(Ticket.local(2), Payload.EMPTY));
-        assertThat(probe.effects(Effect.Admitted.class)).hasSize(1);
-        assertThat(probe.effects(Effect.Refused.class))
-                .containsExactly(
-                        new Effect.Refused(Ticket.local(2), Effect.Refused.Reason.OVERLOADED));
+        assertThat(probe.propose(large)).isNull();
+        assertThat(probe.propose(Payload.EMPTY)).isEqualTo(Refusal.OVERLOADED);
         assertThat(probe.sentTo(2, AppendEntries.class).get(0).entries()).hasSize(1);
         probe.sync();
         probe.receive(2, new AppendAccepted(5, 2));
-        probe.event(new Event.Propose(Ticket.local(3), Payload.EMPTY));
-        assertThat(probe.effects(Effect.Admitted.class)).as("after its commit").hasSize(1);
+        assertThat(probe.propose(Payload.EMPTY)).as("after its commit").isNull();
     }
 
     @Test
     void leaderWithAFullLogRefusesProposalsUntilSpaceIsFree() {
         CoreProbe probe = CoreProbe.settledLeader(3, 5);
         probe.event(new Event.SpaceChanged(LogRoom.AT_BOUND));
-        probe.event(new Event.Propose(Ticket.local(1), Payload.EMPTY));
-        assertThat(probe.effects(Effect.Admitted.class)).isEmpty();
-        assertThat(probe.effects(Effect.Refused.class))
-                .containsExactly(
-                        new Effect.Refused(Ticket.local(1), Effect.Refused.Reason.OVERLOADED));
+        assertThat(probe.propose(Payload.EMPTY)).isEqualTo(Refusal.OVERLOADED);
         probe.event(new Event.SpaceChanged(LogRoom.ENOUGH));
-        probe.event(new Event.Propose(Ticket.local(2), Payload.EMPTY));
-        assertThat(probe.effects(Effect.Admitted.class)).hasSize(1);
+        assertThat(probe.propose(Payload.EMPTY)).isNull();
     }
 
     @Test
     void timestampsNeverDecrease() {
         CoreProbe probe = CoreProbe.settledLeader(3, 5);
-        probe.core.step(probe.now(), 9_000_000, new Event.Propose(Ticket.local(1), Payload.EMPTY));
-        probe.core.step(probe.now(), 10, new Event.Propose(Ticket.local(2), Payload.EMPTY));
+        probe.core.step(probe.now(), 9_000_000, Event.Proposing.INSTANCE);
+        probe.core.propose(EntryKind.COMMAND, Payload.EMPTY, false);
+        probe.core.step(probe.now(), 10, Event.Proposing.INSTANCE);
+        probe.core.propose(EntryKind.COMMAND, Payload.EMPTY, false);
         probe.drain();
         List<Entry> entries = probe.effects(Effect.Persist.class).get(0).entries();
         assertThat(entries)
@@ -552,37 +527,24 @@ class ReplicationTest {
     // ---- proposals on other roles ----
 
     @Test
-    void followerForwardsWithItsTerm() {
-        CoreProbe probe = CoreProbe.follower(3, 4);
-        probe.propose(1);
-        assertThat(probe.effects(Effect.Refused.class)).hasSize(1);
-        probe.receive(2, new Heartbeat(4, 0, 0));
-        probe.propose(2);
-        assertThat(probe.effects(Effect.Forward.class))
-                .containsExactly(
-                        new Effect.Forward(id(2), new ForwardProposal(4, 2, Payload.of(2))));
-    }
-
-    @Test
-    void forwardedProposalIsNeverForwardedAgain() {
+    void followerAppendsAndSendsNothingForAProposal() {
         CoreProbe probe = CoreProbe.follower(3, 4);
         probe.receive(2, new Heartbeat(4, 0, 0));
-        probe.receive(3, new ForwardProposal(4, 9, Payload.EMPTY));
-        assertThat(probe.effects(Effect.Forward.class)).isEmpty();
-        assertThat(probe.effects(Effect.Refused.class))
-                .containsExactly(
-                        new Effect.Refused(new Ticket(id(3), 9), Effect.Refused.Reason.NO_LEADER));
+        probe.sent();
+        assertThat(probe.propose(1)).isEqualTo(Refusal.NO_LEADER);
+        assertThat(probe.forwarded(3, new ForwardProposal(4, 9, Payload.EMPTY)))
+                .isEqualTo(Refusal.NO_LEADER);
+        assertThat(probe.core.lastIndex()).isZero();
+        assertThat(probe.sent()).isEmpty();
     }
 
     @Test
     void proposalForwardedInAnOlderTermIsRefused() {
         CoreProbe probe = CoreProbe.settledLeader(3, 5);
-        probe.receive(2, new ForwardProposal(4, 9, Payload.EMPTY));
-        assertThat(probe.effects(Effect.Admitted.class)).isEmpty();
-        assertThat(probe.effects(Effect.Refused.class)).hasSize(1);
-        probe.receive(2, new ForwardProposal(5, 10, Payload.EMPTY));
-        assertThat(probe.effects(Effect.Admitted.class))
-                .containsExactly(new Effect.Admitted(new Ticket(id(2), 10), at(5, 2)));
+        assertThat(probe.forwarded(2, new ForwardProposal(4, 9, Payload.EMPTY)))
+                .isEqualTo(Refusal.NO_LEADER);
+        assertThat(probe.forwarded(2, new ForwardProposal(5, 10, Payload.EMPTY))).isNull();
+        assertThat(probe.core.last()).isEqualTo(at(5, 2));
     }
 
     @Test
@@ -590,9 +552,9 @@ class ReplicationTest {
         CoreProbe probe = CoreProbe.follower(3, 4);
         probe.passTime(2 * ELECTION_NANOS);
         probe.effects();
-        probe.receive(2, new ForwardProposal(4, 9, Payload.EMPTY));
-        probe.propose(1);
-        assertThat(probe.effects(Effect.Refused.class)).hasSize(2);
+        assertThat(probe.forwarded(2, new ForwardProposal(4, 9, Payload.EMPTY)))
+                .isEqualTo(Refusal.NO_LEADER);
+        assertThat(probe.propose(1)).isEqualTo(Refusal.NO_LEADER);
     }
 
     @Test

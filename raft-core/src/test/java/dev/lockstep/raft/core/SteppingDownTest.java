@@ -4,9 +4,8 @@ import static dev.lockstep.raft.core.CoreProbe.at;
 import static dev.lockstep.raft.core.CoreProbe.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
-import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.event.Refusal;
 import dev.lockstep.raft.message.HeartbeatReply;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.Role;
@@ -19,18 +18,15 @@ class SteppingDownTest {
     void proposalRightAfterAHigherTermIsNotStampedWithIt() {
         CoreProbe probe = CoreProbe.settledLeader(3, 4);
         probe.step(new Event.Received(id(2), new HeartbeatReply(9, 1)));
-        probe.step(new Event.Propose(Ticket.local(7), Payload.of(7)));
-        probe.drain();
+        assertThat(probe.propose(7)).isEqualTo(Refusal.NO_LEADER);
         assertThat(probe.core.role()).isEqualTo(Role.FOLLOWER);
         assertThat(probe.core.last()).isEqualTo(at(4, 1));
-        assertThat(probe.effects(Effect.Admitted.class)).isEmpty();
-        assertThat(probe.effects(Effect.Refused.class)).hasSize(1);
     }
 
     @Test
     void proposalRightBeforeAHigherTermKeepsTheTermInWhichItWasMade() {
         CoreProbe probe = CoreProbe.settledLeader(3, 4);
-        probe.step(new Event.Propose(Ticket.local(7), Payload.of(7)));
+        assertThat(probe.offer(Payload.of(7))).isNull();
         probe.step(new Event.Received(id(2), new HeartbeatReply(9, 1)));
         probe.drain();
         assertThat(probe.core.term()).isEqualTo(9);

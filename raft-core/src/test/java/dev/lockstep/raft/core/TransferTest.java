@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
-import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.event.Refusal;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.HeartbeatReply;
@@ -75,10 +75,7 @@ class TransferTest {
     void proposalsAreNotAppendedDuringATransfer() {
         CoreProbe leader = CoreProbe.settledLeader(3, 5);
         leader.event(new Event.Transfer(9, null));
-        leader.propose(1);
-        assertThat(leader.effects(Effect.Refused.class))
-                .containsExactly(
-                        new Effect.Refused(Ticket.local(1), Effect.Refused.Reason.NO_LEADER));
+        assertThat(leader.propose(1)).isEqualTo(Refusal.NO_LEADER);
         assertThat(leader.core.last()).isEqualTo(at(5, 1));
     }
 
@@ -95,8 +92,7 @@ class TransferTest {
         assertThat(aborted).hasSize(1);
         assertThat(aborted.get(0).id()).isEqualTo(9);
         assertThat(aborted.get(0).reason()).contains("n3/").contains("remains the leader");
-        leader.propose(1);
-        assertThat(leader.effects(Effect.Admitted.class)).hasSize(1);
+        assertThat(leader.propose(1)).isNull();
     }
 
     @Test

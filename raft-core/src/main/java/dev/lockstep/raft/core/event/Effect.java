@@ -28,12 +28,6 @@ public sealed interface Effect {
 
         void load(Load effect);
 
-        void admitted(Admitted effect);
-
-        void refused(Refused effect);
-
-        void forward(Forward effect);
-
         void readReady(ReadReady effect);
 
         void readRefused(ReadRefused effect);
@@ -109,46 +103,6 @@ public sealed interface Effect {
         @Override
         public void runOn(Runner runner) {
             runner.load(this);
-        }
-    }
-
-    /**
-     * Reports where the leader appended proposals. The entries may still be overwritten.
-     *
-     * @param at the position of the first; the others follow it in the same term
-     * @param count 1, unless the ticket is {@link Ticket#IN_ORDER}
-     */
-    record Admitted(Ticket ticket, LogPosition at, int count) implements Effect {
-        public Admitted(Ticket ticket, LogPosition at) {
-            this(ticket, at, 1);
-        }
-
-        @Override
-        public void runOn(Runner runner) {
-            runner.admitted(this);
-        }
-    }
-
-    /** The proposal was not appended. */
-    record Refused(Ticket ticket, Reason reason) implements Effect {
-        /** The reason for the refusal. */
-        public enum Reason {
-            NO_LEADER,
-            OVERLOADED,
-            DISK_FULL
-        }
-
-        @Override
-        public void runOn(Runner runner) {
-            runner.refused(this);
-        }
-    }
-
-    /** Forwards a proposal to the leader, once. */
-    record Forward(ReplicaId leader, Message message) implements Effect {
-        @Override
-        public void runOn(Runner runner) {
-            runner.forward(this);
         }
     }
 

@@ -3,13 +3,11 @@ package dev.lockstep.raft.core.event;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Entry;
-import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.LogRoom;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
-import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.StateHash;
@@ -103,16 +101,10 @@ public sealed interface Event {
     /** A leader is to ask the replicas to run their state hashers, unless it cannot append now. */
     record CompareStates() implements Event {}
 
-    /** A client proposes an entry. */
-    record Propose(Ticket ticket, EntryKind kind, Payload payload) implements Event {
-        /** Proposes a state machine command. */
-        public Propose(Ticket ticket, Payload payload) {
-            this(ticket, EntryKind.COMMAND, payload);
-        }
+    /** Clients have proposals, which the host is about to append or forward as one batch. */
+    record Proposing() implements Event {
+        public static final Proposing INSTANCE = new Proposing();
     }
-
-    /** A client proposes a keep-alive, which may exceed the leader's limits slightly. */
-    record ProposeUrgent(Ticket ticket, Payload command) implements Event {}
 
     /**
      * Clients request a read index. One id covers a batch of reads.

@@ -5,7 +5,6 @@ import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.LeaderFailureHint;
 import dev.lockstep.raft.message.AppendEntries;
-import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.InstallPosition;
 import dev.lockstep.raft.message.InstallSnapshot;
@@ -176,8 +175,6 @@ public final class Candidate extends RoleState {
             boolean unusedNews = state.knownLeader.resigns(from); // its appends may still arrive
         } else if (message instanceof RequestReadIndex request) {
             onRead(new Ticket(from, request.id()), request.byLease());
-        } else if (message instanceof ForwardProposal forward) {
-            onPropose(new Ticket(from, forward.id()), forward.kind(), forward.payload());
         }
     }
 

@@ -8,7 +8,6 @@ import dev.lockstep.raft.core.membership.NonMemberAnnouncer;
 import dev.lockstep.raft.core.replication.AppendHandler;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.message.AppendEntries;
-import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.HeartbeatReply;
 import dev.lockstep.raft.message.InstallPosition;
@@ -22,12 +21,10 @@ import dev.lockstep.raft.message.SleepReply;
 import dev.lockstep.raft.message.StateReport;
 import dev.lockstep.raft.message.StateVerdict;
 import dev.lockstep.raft.message.TimeoutNow;
-import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
-import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.StateHash;
@@ -290,8 +287,6 @@ public final class Follower extends RoleState {
             state.divergence().onVerdict(verdict);
         } else if (message instanceof RequestReadIndex request) {
             super.onRead(new Ticket(from, request.id()), request.byLease());
-        } else if (message instanceof ForwardProposal forward) {
-            super.onPropose(new Ticket(from, forward.id()), forward.kind(), forward.payload());
         }
     }
 
@@ -442,20 +437,6 @@ public final class Follower extends RoleState {
                     state.knownLeader.hasHint()
                             ? state.knownLeader.hint().drawCampaignNanos()
                             : Environment.NO_DEADLINE;
-        }
-    }
-
-    @Override
-    public void onPropose(Ticket ticket, EntryKind kind, Payload payload) {
-        ReplicaId leader = state.knownLeader.replica();
-        if (leader == null || ticket.origin() != null) {
-            super.onPropose(ticket, kind, payload);
-        } else {
-            state.outbox.add(
-                    new Effect.Forward(
-                            leader,
-                            new ForwardProposal(
-                                    state.terms.current(), ticket.id(), kind, payload)));
         }
     }
 

@@ -5,6 +5,7 @@ import dev.lockstep.raft.core.election.LeaderTransfer;
 import dev.lockstep.raft.core.election.LeaderTransferPolicy;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.Refusal;
 import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.core.membership.Reconfiguration;
 import dev.lockstep.raft.core.progress.Progress;
@@ -465,31 +466,24 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         return (transfer != null && !transfer.isWaiting()) || reconfiguration.isRetiring();
     }
 
-    @Override
-    public void onPropose(Ticket ticket, EntryKind kind, Payload payload) {
-        admit(ticket, kind, payload, 0);
-    }
-
-    @Override
-    public void onProposeUrgent(Ticket ticket, Payload command) {
-        admit(ticket, EntryKind.COMMAND, command, Allowance.bytes(state.env.options()));
-    }
-
-    private void admit(Ticket ticket, EntryKind kind, Payload payload, long allowanceBytes) {
+    /**
+     * Appends a proposal and returns null, or returns why not.
+     *
+     * @param isUrgent whether it is a keep-alive, which may exceed the limits slightly
+     */
+    public @Nullable Refusal propose(EntryKind kind, Payload payload, boolean isUrgent) {
         if (defersProposals()) {
-            // The proposal is retried at the successor, or here if the transfer fails.
-            super.onPropose(ticket, kind, payload);
-            return;
+            return Refusal.NO_LEADER; // it is retried at the successor, or here if that fails
         }
         if (state.disk.isFull()) {
-            state.outbox.add(new Effect.Refused(ticket, Effect.Refused.Reason.DISK_FULL));
-            return;
+            return Refusal.DISK_FULL;
         }
+        long allowanceBytes = isUrgent ? Allowance.bytes(state.env.options()) : 0;
         if (isOverloadedBy((long) Entry.OVERHEAD_BYTES + payload.size() - allowanceBytes)) {
-            state.outbox.add(new Effect.Refused(ticket, Effect.Refused.Reason.OVERLOADED));
-            return;
+            return Refusal.OVERLOADED;
         }
-        state.outbox.admitted(ticket, append(kind, payload));
+        append(kind, payload);
+        return null;
     }
 
     private boolean isOverloadedBy(long weight) {
@@ -545,13 +539,8 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
 
     @Override
     public void onMessage(ReplicaId from, Message message) {
-        if (message instanceof ForwardProposal forward) {
+        if (message instanceof ForwardProposal) {
             noteClient(from);
-            if (forward.isUrgent()) {
-                onProposeUrgent(new Ticket(from, forward.id()), forward.payload());
-            } else {
-                onPropose(new Ticket(from, forward.id()), forward.kind(), forward.payload());
-            }
         } else if (message instanceof StateReport report) {
             comparison().report(from, report.hash());
         } else if (message instanceof RequestReadIndex request) {

@@ -98,8 +98,7 @@ public final class LeaderQuiescence {
                     || message instanceof RequestSleep
                     || message instanceof SleepReply);
         }
-        return event instanceof Event.Propose
-                || event instanceof Event.ProposeUrgent
+        return event instanceof Event.Proposing
                 || event instanceof Event.Read
                 || event instanceof Event.Transfer
                 || event instanceof Event.ChangeMembership
@@ -114,8 +113,7 @@ public final class LeaderQuiescence {
             return received.message() instanceof ForwardProposal
                     || received.message() instanceof RequestReadIndex;
         }
-        return event instanceof Event.Propose
-                || event instanceof Event.ProposeUrgent
+        return event instanceof Event.Proposing
                 || event instanceof Event.Read
                 || event instanceof Event.Transfer
                 || event instanceof Event.ChangeMembership;

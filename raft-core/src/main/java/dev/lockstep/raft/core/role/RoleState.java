@@ -10,11 +10,9 @@ import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ReachProbe;
 import dev.lockstep.raft.model.Entry;
-import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
-import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.StateHash;
@@ -81,16 +79,6 @@ public abstract sealed class RoleState
 
     /** Handles a message of the current term, or one to which terms do not apply. */
     public abstract void onMessage(ReplicaId from, Message message);
-
-    /** Handles a proposal; refuses it by default. */
-    public void onPropose(Ticket ticket, EntryKind kind, Payload payload) {
-        state.outbox.add(new Effect.Refused(ticket, Effect.Refused.Reason.NO_LEADER));
-    }
-
-    /** Handles a command that a leader accepts slightly beyond its limits. */
-    public void onProposeUrgent(Ticket ticket, Payload command) {
-        onPropose(ticket, EntryKind.COMMAND, command);
-    }
 
     /**
      * Handles a local or forwarded read; refuses it by default.

@@ -2,17 +2,14 @@ package dev.lockstep.raft.core.state;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.SnapshotTask;
-import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.Resignation;
-import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Collects effects between two drains. All changes to durable state are merged into one persist
@@ -24,22 +21,12 @@ public final class Outbox {
         void emitPersist(Effect.Runner runner);
     }
 
-    private static final int FIRST_CAPACITY = 4;
-
     private static final UUID UNKNOWN = new UUID(0, 0);
 
     private final TermState terms;
 
-    /** The pending effects, or null. */
-    private Effect @Nullable [] effects;
-
-    /** Whether that array is being drained, so that further effects need another. */
-    private boolean isDraining;
-
-    private int count;
-
-    /** The admissions that continue the last effect, and are not yet included in its count. */
-    private int furtherAdmitted;
+    /** Each drain takes the list, so an idle group keeps no array. */
+    private List<Effect> effects = new ArrayList<>();
 
     private boolean halted;
 
@@ -47,57 +34,10 @@ public final class Outbox {
         this.terms = terms;
     }
 
-    /** Releases unused capacity. */
-    public void shrink() {
-        if (count == 0) {
-            effects = null;
-        }
-    }
-
     public void add(Effect effect) {
         if (!halted) {
-            insert(count, effect);
+            effects.add(effect);
         }
-    }
-
-    /** Reports an appended proposal, as part of the last effect if it continues that. */
-    @SuppressWarnings("ReferenceEquality") // an equal ticket identifies a single proposal
-    public void admitted(Ticket ticket, Entry entry) {
-        if (ticket == Ticket.IN_ORDER
-                && effects != null
-                && count > 0
-                && effects[count - 1] instanceof Effect.Admitted run
-                && run.ticket() == ticket
-                && run.at().term() == entry.term()
-                && run.at().index() + run.count() + furtherAdmitted == entry.index()) {
-            furtherAdmitted++;
-        } else {
-            add(new Effect.Admitted(ticket, entry.position()));
-        }
-    }
-
-    private void countAdmitted() {
-        if (furtherAdmitted > 0 && effects != null) {
-            Effect.Admitted run = (Effect.Admitted) effects[count - 1];
-            effects[count - 1] =
-                    new Effect.Admitted(run.ticket(), run.at(), run.count() + furtherAdmitted);
-        }
-        furtherAdmitted = 0;
-    }
-
-    private void insert(int at, Effect effect) {
-        countAdmitted();
-        Effect[] all = isDraining ? null : effects;
-        isDraining = false;
-        if (all == null || count == all.length) {
-            all = all == null ? new Effect[FIRST_CAPACITY] : Arrays.copyOf(all, 2 * count);
-            effects = all;
-        }
-        if (at < count) {
-            System.arraycopy(all, at, all, at + 1, count - at);
-        }
-        all[at] = effect;
-        count++;
     }
 
     /**
@@ -118,9 +58,8 @@ public final class Outbox {
      * Discards all pending effects and ignores later ones: a halted replica must promise nothing.
      */
     public void halt(Fault fault) {
-        effects = null;
-        count = 0;
-        insert(0, new Effect.Halt(fault));
+        effects.clear();
+        effects.add(new Effect.Halt(fault));
         halted = true;
     }
 
@@ -131,29 +70,20 @@ public final class Outbox {
     public void resign(List<ReplicaId> followers) {
         int at = 0; // before a Halt effect, which must be last
         for (ReplicaId follower : followers) {
-            insert(at++, new Effect.Send(follower, new Resignation(terms.current()), false));
+            effects.add(at++, new Effect.Send(follower, new Resignation(terms.current()), false));
         }
     }
 
     /** Sends a message that promises nothing from a halted replica. */
     public void sendAfterHalt(ReplicaId to, Message message) {
-        insert(0, new Effect.Send(to, message, false)); // a Halt effect must be last
+        effects.add(0, new Effect.Send(to, message, false)); // a Halt effect must be last
     }
 
     /**
      * Drops the messages that wait for a write that storage rejected. Raft tolerates their loss.
      */
     public void dropDurableSends() {
-        countAdmitted();
-        Effect[] all = effects;
-        int before = count;
-        effects = null;
-        count = 0;
-        for (int i = 0; all != null && i < before; i++) {
-            if (!(all[i] instanceof Effect.Send send && send.afterPersist())) {
-                insert(count, all[i]);
-            }
-        }
+        effects.removeIf(effect -> effect instanceof Effect.Send send && send.afterPersist());
     }
 
     /**
@@ -166,26 +96,19 @@ public final class Outbox {
                 changes.emitPersist(runner);
             }
             runPending(runner);
-        } while (count > 0);
+        } while (!effects.isEmpty());
     }
 
     /** No effect runs twice, even if the runner throws, and none runs after a halt discarded it. */
     private void runPending(Effect.Runner runner) {
-        countAdmitted();
-        Effect[] draining = effects;
-        int end = count;
-        if (draining == null || end == 0) {
+        if (effects.isEmpty()) {
             return;
         }
-        isDraining = true;
-        count = 0;
+        List<Effect> draining = effects;
+        effects = new ArrayList<>();
         boolean wasHalted = halted;
-        for (int i = 0; i < end && halted == wasHalted; i++) {
-            draining[i].runOn(runner);
-        }
-        if (isDraining) {
-            isDraining = false;
-            Arrays.fill(draining, 0, end, null);
+        for (int i = 0; i < draining.size() && halted == wasHalted; i++) {
+            draining.get(i).runOn(runner);
         }
     }
 

@@ -2,7 +2,7 @@ package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.message.ForwardProposal;
 import java.util.LinkedHashMap;
-import org.jspecify.annotations.Nullable;
+import java.util.Map;
 
 /**
  * The highest position of each sender's {@linkplain ForwardProposal stream} that a leader has
@@ -16,43 +16,32 @@ import org.jspecify.annotations.Nullable;
 final class AppendedStreams {
     static final int MAX_STREAMS = 4096;
 
-    /** The positions of all but the current stream, least recently used first, or null. */
-    private @Nullable LinkedHashMap<Long, Long> others;
+    /** The positions, least recently used first. */
+    private final Map<Long, Position> positions = new LinkedHashMap<>(2, 0.75f, true);
 
     private long term;
 
-    // Commands come in runs from one sender, which this spares the lookup.
-    private long currentId;
-    private long currentPosition;
-
-    /** Returns the highest position appended in the term, or 0. */
-    long position(long stream, long inTerm) {
-        select(stream, inTerm);
-        return currentPosition;
+    /** The highest position of one stream that has been appended in the term, or 0. */
+    static final class Position {
+        long appended;
     }
 
-    void appended(long stream, long position, long inTerm) {
-        select(stream, inTerm);
-        currentPosition = Math.max(currentPosition, position);
-    }
-
-    private void select(long id, long inTerm) {
+    /** Returns a stream's position, which the caller raises. Stream 0 has none and stays at 0. */
+    Position of(long stream, long inTerm) {
         if (inTerm != term) {
             term = inTerm;
-            others = null;
-            currentId = id;
-            currentPosition = 0;
-        } else if (id != currentId) {
-            if (others == null) {
-                others = new LinkedHashMap<>(2);
-            }
-            Long known = others.remove(id);
-            others.put(currentId, currentPosition);
-            if (others.size() >= MAX_STREAMS) {
-                others.remove(others.keySet().iterator().next());
-            }
-            currentId = id;
-            currentPosition = known == null ? 0 : known;
+            positions.clear();
         }
+        Position position = positions.get(stream);
+        if (position == null) {
+            position = new Position();
+            if (stream != 0) {
+                positions.put(stream, position);
+            }
+            if (positions.size() > MAX_STREAMS) {
+                positions.remove(positions.keySet().iterator().next());
+            }
+        }
+        return position;
     }
 }

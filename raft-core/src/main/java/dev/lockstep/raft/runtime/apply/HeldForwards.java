@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -36,15 +37,20 @@ final class HeldForwards {
         final ReplicaId from;
         final ForwardProposal message;
         final long deadlineNanos;
-        final List<Long> retryIds;
+        final ReplyCompletion reply;
+        final List<ReplyCompletion> retries;
         long after;
 
         private Held(
-                ReplicaId from, ForwardProposal message, long deadlineNanos, List<Long> retryIds) {
+                ReplicaId from,
+                ForwardProposal message,
+                long deadlineNanos,
+                ReplyCompletion reply) {
             this.from = from;
             this.message = message;
             this.deadlineNanos = deadlineNanos;
-            this.retryIds = retryIds;
+            this.reply = reply;
+            this.retries = message.kind() == EntryKind.COMMAND ? List.of() : new ArrayList<>();
             this.after = message.after();
         }
     }
@@ -55,21 +61,20 @@ final class HeldForwards {
         this.memory = memory;
     }
 
-    void add(ReplicaId from, ForwardProposal message, long deadlineNanos) {
+    void add(ReplicaId from, ForwardProposal message, long deadlineNanos, ReplyCompletion reply) {
         if (queue == null || retryable == null) {
             queue = new ArrayDeque<>();
             retryable = new HashMap<>();
         }
         boolean inSession = message.kind() != EntryKind.COMMAND;
-        Held held =
-                new Held(from, message, deadlineNanos, inSession ? new ArrayList<>() : List.of());
+        Held held = new Held(from, message, deadlineNanos, reply);
         Held first = inSession ? retryable.putIfAbsent(keyOf(held), held) : null;
         if (first == null) {
             queue.addLast(held);
             bytes += weightOf(held);
             memory.held().set(heapBytes());
         } else {
-            first.retryIds.add(message.id());
+            first.retries.add(reply);
             first.after = Math.min(first.after, message.after());
         }
     }

@@ -1,8 +1,6 @@
 package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.core.RaftCore;
-import dev.lockstep.raft.core.event.Event;
-import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.NotDone;
@@ -10,13 +8,16 @@ import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.request.AppendedProposals;
+import dev.lockstep.raft.runtime.request.Forwarder;
 import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.request.Proposals;
+import dev.lockstep.raft.runtime.request.Rejections;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.spi.ResultAccount;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.BiFunction;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -34,8 +35,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An urgent command is never held. It waits only for the window that is already in the log.
  *
- * <p>A command that would break its sender's order is returned; see {@link AppendedStreams}.
- * Confined to the core loop.
+ * <p>Confined to the core loop.
  */
 public final class ProposalGate {
     // Shares of the proposal timeout.
@@ -66,16 +66,10 @@ public final class ProposalGate {
     private final Proposals local;
     private final ProposalMemory memory;
     private final HeldForwards forwards;
-    private final Consumer<Event> step;
-    private final Consumer<Proposal> propose = this::propose;
-    private final BiFunction<ReplicaId, Long, ReplyCompletion> replies;
+    private final ProposalAppender appender;
+    private final Forwarder forwarder;
+    private final Rejections rejections;
     private final Consumer<@Nullable Overloaded> overloaded;
-
-    /** Null until this replica has led an ordered stream. */
-    private @Nullable AppendedStreams streams;
-
-    /** Whether the core has refused a local proposal during this {@link #offer}. */
-    private boolean refusedLocal;
 
     private long holdingSinceNanos = NEVER;
     private long overloadedSinceNanos = NEVER;
@@ -83,8 +77,6 @@ public final class ProposalGate {
     /**
      * Creates the gate for one replica.
      *
-     * @param step delivers an event to the core
-     * @param replies supplies the completion of a forwarded proposal, by its sender and ID
      * @param overloaded receives the rejection when the queue is full, and null when it has drained
      */
     public ProposalGate(
@@ -94,8 +86,9 @@ public final class ProposalGate {
             RaftOptions options,
             ApplyLoad load,
             Proposals local,
-            Consumer<Event> step,
-            BiFunction<ReplicaId, Long, ReplyCompletion> replies,
+            AppendedProposals appended,
+            Forwarder forwarder,
+            Rejections rejections,
             Consumer<@Nullable Overloaded> overloaded) {
         this.core = core;
         this.validator = validator;
@@ -104,39 +97,33 @@ public final class ProposalGate {
         this.options = options;
         this.timeoutNanos = options.proposalTimeout().toNanos();
         this.load = load;
-
         this.local = local;
-        this.step = step;
-        this.replies = replies;
+        this.appender = new ProposalAppender(core, memory, local, appended, rejections);
+        this.forwarder = forwarder;
+        this.rejections = rejections;
         this.overloaded = overloaded;
     }
 
-    /** Appends, holds or rejects a forwarded proposal, or returns false to leave it to the core. */
-    public boolean intercept(ReplicaId from, ForwardProposal message, long nowNanos) {
+    /** Appends, holds or rejects a forwarded proposal. */
+    public void receive(
+            ReplicaId from, ForwardProposal message, ReplyCompletion reply, long nowNanos) {
         NotDone invalid = validator.refusal(from, message);
-        if (invalid != null) {
-            replies.apply(from, message.id()).invalid(invalid);
-            return true;
-        }
-        if (!leads()) {
-            release(nowNanos);
-        }
-        if (core.role() != Role.LEADER || message.term() != core.term()) {
-            return false;
-        }
         long deadlineNanos = nowNanos + timeoutNanos;
-        if (!leads()
-                || message.isUrgent()
+        if (invalid != null) {
+            reply.invalid(invalid);
+        } else if (!leads() || message.term() != core.term()) {
+            update(nowNanos); // the held proposals are returned first
+            reply.notLeader();
+        } else if (message.isUrgent()
                 || (!isHolding() && mayAppend(message.kind(), deadlineNanos, nowNanos))) {
-            append(from, message, message.after(), List.of());
+            appender.append(from, message, message.after(), reply, List.of());
         } else if (forwards.bytes() >= options.maxUncommittedBytes()
                 || !memory.mayHold(forwards.heapBytes(), message.kind(), message.payload())) {
-            replies.apply(from, message.id()).notDone(local.overloaded());
+            reply.notDone(rejections.overloaded());
         } else {
-            forwards.add(from, message, deadlineNanos);
+            forwards.add(from, message, deadlineNanos, reply);
             holdingSinceNanos = Math.min(holdingSinceNanos, nowNanos);
         }
-        return true;
     }
 
     /** Follows the core's progress and role. Called in every turn, before {@link #offer}. */
@@ -152,103 +139,92 @@ public final class ProposalGate {
         }
     }
 
-    /** Offers the urgent proposals to the core. Called before {@link #offer}. */
-    public void offerUrgent() {
-        if (local.hasUrgent()) {
-            local.offerUrgent(this::proposeUrgent);
-        }
+    /** Returns whether {@link #offer} has anything to do. */
+    public boolean hasProposals() {
+        return held() > 0 || local.hasUrgent();
     }
 
-    /** Checks a local proposal again: the members may have been unknown, or have changed since. */
-    private boolean isHeldBack(Proposal proposal) {
-        NotDone refusal = validator.heldBack(proposal.kind, proposal.payload());
-        if (refusal != null) {
-            local.refuseOffered(refusal);
+    /**
+     * Passes on the waiting proposals as one batch. A leader appends those that fit, and a follower
+     * forwards them.
+     *
+     * @return false if no leader takes them now, so that the caller must back off
+     */
+    public boolean offer(long nowNanos) {
+        if (!leads() && (core.role() != Role.FOLLOWER || core.leader() == null)) {
+            return false;
         }
-        return refusal != null;
+        while (local.hasUrgent()) {
+            if (!offer(local.firstUrgent(), nowNanos)) {
+                return false;
+            }
+        }
+        if (nowNanos < forwarder.holdUntilNanos()) {
+            return true;
+        }
+        local.startBatch();
+        if (leads()) {
+            appendBatch(nowNanos);
+            return true;
+        }
+        while (local.isWaiting() && !awaitsResults()) {
+            if (!offer(local.firstWaiting(), nowNanos)) {
+                return false;
+            }
+        }
+        return true;
     }
 
-    private void proposeUrgent(Proposal proposal) {
-        if (isHeldBack(proposal)) {
-            return;
-        }
-        if (leads() && !memory.mayAppend(proposal.kind, proposal.payload())) {
-            local.rejectOffered(local.outOfLogMemory());
-        } else {
-            step.accept(new Event.ProposeUrgent(Ticket.local(proposal.id()), proposal.payload()));
-        }
-    }
-
-    /** Offers waiting proposals to the core: on a leader those that fit, and elsewhere all. */
-    public void offer(long nowNanos) {
-        refusedLocal = false;
-        if (!leads()) {
-            forward(nowNanos);
-            return;
-        }
-        local.prepareOffers();
-        Overloaded noMemory = null;
+    private void appendBatch(long nowNanos) {
         while (held() > 0 && mayAppend(firstKind(), firstDeadlineNanos(), nowNanos)) {
             if (isFirstLocal()) {
-                Proposal next = local.firstWaiting();
-                if (next.isFinished() || memory.mayAppend(next.kind, next.payload())) {
-                    offerFirstLocal(nowNanos);
-                } else {
-                    noMemory = noMemory == null ? local.outOfLogMemory() : noMemory;
-                    local.rejectFirst(noMemory, nowNanos);
-                }
+                offer(local.firstWaiting(), nowNanos);
             } else {
-                // The sender accepts a result for any attempt, so the retries need no entry.
                 HeldForwards.Held first = forwards.removeFirst();
-                append(first.from, first.message, first.after, first.retryIds);
+                appender.append(first.from, first.message, first.after, first.reply, first.retries);
             }
             rejectNearDeadline(nowNanos);
-        }
-        if (unapplied() > 0) {
-            window().startRound(core.lastIndex(), nowNanos);
         }
         rejectExcess(nowNanos);
         if (held() > 0) {
             holdingSinceNanos = Math.min(holdingSinceNanos, nowNanos);
+        }
+    }
+
+    /** Takes a waiting proposal from its queue, or returns false if it could not be sent. */
+    private boolean offer(Proposal proposal, long nowNanos) {
+        if (!local.isStillWanted(proposal)) {
+            return true;
+        }
+        // Checked again: the members may have been unknown, or have changed since.
+        NotDone refusal = validator.heldBack(proposal.kind, proposal.payload());
+        if (refusal != null) {
+            local.refuse(proposal, refusal);
+        } else if (!memory.hasSpaceForResult(
+                proposal.completion, proposal.kind, proposal.payload())) {
+            local.rejectOrPostpone(proposal, ResultAccount.refusal(), nowNanos);
+        } else if (leads()) {
+            appender.append(proposal, nowNanos);
         } else {
+            ReplicaId leader = Objects.requireNonNull(core.leader());
+            return forwarder.forward(proposal, leader, core.term(), nowNanos);
+        }
+        return true;
+    }
+
+    /** Lets the window measure the entries in the log. Called in every turn, after any offer. */
+    public void endTurn(long nowNanos) {
+        if (leads() && unapplied() > 0) {
+            window().startRound(core.lastIndex(), nowNanos);
+        }
+        if (held() == 0) {
             stopHolding();
-        }
-    }
-
-    private void forward(long nowNanos) {
-        if (resultBytes() == 0) {
-            if (core.role() == Role.FOLLOWER) {
-                local.offerForForwarding(propose);
-            } else {
-                local.offerAll(propose);
-            }
-            return;
-        }
-        local.prepareOffers();
-        while (local.isWaiting() && !awaitsResults()) {
-            offerFirstLocal(nowNanos);
-        }
-    }
-
-    private void offerFirstLocal(long nowNanos) {
-        Proposal next = local.firstWaiting();
-        if (next.isFinished()
-                || memory.hasSpaceForResult(
-                        next.completion, resultBytes(), next.kind, next.payload())) {
-            local.offerFirst(propose);
-        } else {
-            local.rejectFirst(ResultAccount.refusal(), nowNanos);
         }
     }
 
     /** Returns whether a follower forwards no more proposals until large results have arrived. */
     public boolean awaitsResults() {
-        long bytes = resultBytes();
-        return bytes > 0 && !memory.mayAwaitResult(local.forwardingCount(), bytes);
-    }
-
-    private long resultBytes() {
-        return load.resultSize().bytes();
+        return !memory.mayAwaitResult(forwarder.awaitedCount());
     }
 
     /** Returns whether proposals are waiting for the state machine. */
@@ -269,7 +245,9 @@ public final class ProposalGate {
     /** Tells the senders of held proposals to retry them at the next leader. */
     public void returnForwards() {
         while (forwards.size() > 0) {
-            reply(forwards.removeFirst(), ReplyCompletion::notLeader);
+            HeldForwards.Held held = forwards.removeFirst();
+            held.reply.notLeader();
+            held.retries.forEach(ReplyCompletion::notLeader);
         }
         stopHolding();
     }
@@ -303,13 +281,15 @@ public final class ProposalGate {
         // An idle state machine always gets a command, or a high estimate could never fall.
         return (kind == EntryKind.SESSION
                         || kind == EntryKind.SESSION_QUOTA
-                        || (window().isOpen(unapplied)
-                                && memory.mayAwaitResult(unapplied, resultBytes())))
+                        || (window().isOpen(unapplied) && memory.mayAwaitResult(unapplied)))
                 && (unapplied == 0
                         || CostEstimate.withMargin(waitNanos) < deadlineNanos - nowNanos);
     }
 
     private void rejectNearDeadline(long nowNanos) {
+        if (!isHolding()) {
+            return;
+        }
         long doneNanos = nowNanos + (remaining() + 1) * load.commandNanos(nowNanos);
         Overloaded cause = null;
         while (deadlineNanos() <= doneNanos) {
@@ -320,7 +300,7 @@ public final class ProposalGate {
 
     private void rejectFirst(Overloaded cause) {
         if (isFirstLocal()) {
-            local.rejectFirst(cause, core.nowNanos());
+            local.rejectOrPostpone(local.firstWaiting(), cause, core.nowNanos());
         } else {
             reject(forwards.removeFirst(), cause);
         }
@@ -331,7 +311,7 @@ public final class ProposalGate {
         while (held() > 0 && isLastTooLate(nowNanos)) {
             cause = cause == null ? rejection(nowNanos) : cause;
             if (local.lastWaitingDeadlineNanos() >= forwards.lastDeadlineNanos()) {
-                local.rejectLast(cause, nowNanos);
+                local.rejectOrPostpone(local.lastWaiting(), cause, nowNanos);
             } else {
                 reject(forwards.removeLast(), cause);
             }
@@ -373,79 +353,7 @@ public final class ProposalGate {
     }
 
     private void reject(HeldForwards.Held held, Overloaded cause) {
-        reply(held, completion -> completion.notDone(cause));
-    }
-
-    private void reply(HeldForwards.Held held, Consumer<ReplyCompletion> outcome) {
-        outcome.accept(replies.apply(held.from, held.message.id()));
-        held.retryIds.forEach(id -> outcome.accept(replies.apply(held.from, id)));
-    }
-
-    private void append(ReplicaId from, ForwardProposal message, long after, List<Long> retryIds) {
-        long appended = appendedPosition(message.stream());
-        if (appended < after) {
-            replies.apply(from, message.id()).tooEarly(appended);
-            retryIds.forEach(id -> replies.apply(from, id).tooEarly(appended));
-        } else if (isOvertaken(message.kind(), message.position(), appended)) {
-            replies.apply(from, message.id()).notDone(Proposals.overtaken());
-        } else if (leads() && !memory.mayAppend(message.kind(), message.payload())) {
-            refuse(from, message, retryIds, local.outOfLogMemory());
-        } else if (resultBytes() > 0
-                && !memory.hasSpaceForResult(
-                        replies.apply(from, message.id()),
-                        resultBytes(),
-                        message.kind(),
-                        message.payload())) {
-            refuse(from, message, retryIds, ResultAccount.refusal());
-        } else {
-            stepInStream(new Event.Received(from, message), message.stream(), message.position());
-        }
-    }
-
-    private void refuse(
-            ReplicaId from, ForwardProposal message, List<Long> retryIds, Overloaded cause) {
-        replies.apply(from, message.id()).notDone(cause);
-        retryIds.forEach(id -> replies.apply(from, id).notDone(cause));
-    }
-
-    private void propose(Proposal proposal) {
-        if (isHeldBack(proposal)) {
-            return;
-        }
-        Event event = new Event.Propose(Ticket.IN_ORDER, proposal.kind, proposal.payload());
-        if (core.role() != Role.LEADER) {
-            step.accept(event);
-            return;
-        }
-        long appended = appendedPosition(proposal.stream());
-        if (appended < proposal.after()) {
-            local.offeredTooEarly(refusedLocal, core.nowNanos());
-        } else if (isOvertaken(proposal.kind, proposal.position(), appended)) {
-            local.rejectOffered(Proposals.overtaken());
-        } else if (!stepInStream(event, proposal.stream(), proposal.position())) {
-            refusedLocal = true;
-        }
-    }
-
-    private long appendedPosition(long stream) {
-        return stream == 0 ? 0 : streams().position(stream, core.term());
-    }
-
-    /** A session command is never overtaken: if it can still succeed, it is already in the log. */
-    private static boolean isOvertaken(EntryKind kind, long position, long appendedPosition) {
-        return kind == EntryKind.COMMAND && position < appendedPosition;
-    }
-
-    /** Passes a proposal to the leader's core, and returns whether that appended it. */
-    private boolean stepInStream(Event proposal, long stream, long position) {
-        long lastIndex = core.lastIndex();
-        long term = core.term();
-        step.accept(proposal);
-        boolean appended = core.lastIndex() > lastIndex;
-        if (appended && stream != 0) {
-            streams().appended(stream, position, term);
-        }
-        return appended;
+        ProposalAppender.reject(held.reply, held.retries, cause);
     }
 
     private ApplyWindow window() {
@@ -466,13 +374,6 @@ public final class ProposalGate {
     /** Like {@link #unapplied}, but without the finished part of the running batch. */
     private long remaining() {
         return Math.min(unapplied(), core.lastIndex() - load.index());
-    }
-
-    private AppendedStreams streams() {
-        if (streams == null) {
-            streams = new AppendedStreams();
-        }
-        return streams;
     }
 
     private int held() {

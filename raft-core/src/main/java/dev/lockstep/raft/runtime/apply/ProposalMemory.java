@@ -20,6 +20,7 @@ public final class ProposalMemory {
     private final ProposalValidator validator;
     private final GroupAccount log;
     private final MemoryBudget budget;
+    private final ResultSize resultSize;
     private @Nullable GroupAccount held;
     private final long resultWindowBytes;
 
@@ -29,12 +30,17 @@ public final class ProposalMemory {
      * @param log the account of the replica's entries that cannot be evicted
      */
     public ProposalMemory(
-            RaftCore core, ProposalValidator validator, GroupAccount log, MemoryBudget budget) {
+            RaftCore core,
+            ProposalValidator validator,
+            GroupAccount log,
+            MemoryBudget budget,
+            ApplyLoad load) {
         this.core = core;
         this.validator = validator;
         this.log = log;
         this.resultWindowBytes = ResultAccount.windowBytes(budget);
         this.budget = budget;
+        this.resultSize = load.resultSize();
     }
 
     boolean mayAppend(EntryKind kind, Payload payload) {
@@ -46,13 +52,13 @@ public final class ProposalMemory {
     }
 
     /** Returns whether a further result of the expected size may be under way. */
-    boolean mayAwaitResult(long inFlight, long resultBytes) {
-        return inFlight < 2 || inFlight * resultBytes < resultWindowBytes;
+    boolean mayAwaitResult(long inFlight) {
+        return inFlight < 2 || inFlight * resultSize.bytes() < resultWindowBytes;
     }
 
     /** Returns whether the receiver of a proposal's result can take one of the expected size. */
-    boolean hasSpaceForResult(
-            Completion completion, long resultBytes, EntryKind kind, Payload payload) {
+    boolean hasSpaceForResult(Completion completion, EntryKind kind, Payload payload) {
+        long resultBytes = resultSize.bytes();
         ResultReceiver receiver =
                 resultBytes > ResultAccount.SMALL_BYTES ? completion.receiver() : null;
         return receiver == null

@@ -7,7 +7,6 @@ import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.GroupId;
-import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.spi.Clock;
@@ -28,6 +27,7 @@ public final class ReplicaMeter {
     /** The sampled unacknowledged append for each follower. */
     private final Map<NodeId, Sample> sent = new TreeMap<>();
 
+    private long seenIndex;
     private long admittedIndex;
     private long admittedNanos;
 
@@ -73,19 +73,22 @@ public final class ReplicaMeter {
         sent.remove(peer);
     }
 
-    public void admitted(LogPosition at, long nowNanos) {
-        if (admittedIndex == 0) {
-            admittedIndex = at.index();
-            admittedNanos = nowNanos;
-        }
-    }
-
-    /** Completes the proposal sample if it is committed. Called after each drain. */
-    public void committedUpTo(long index, long nowNanos) {
-        if (admittedIndex != 0 && admittedIndex <= index) {
+    /**
+     * Completes the proposal sample if it is committed, and starts the next. Called after each
+     * drain.
+     *
+     * @param proposalIndex the index of the newest uncommitted proposal, or 0
+     */
+    public void drained(long proposalIndex, long commitIndex, long nowNanos) {
+        if (admittedIndex != 0 && admittedIndex <= commitIndex) {
             admittedIndex = 0;
             metrics.committed(group, nowNanos - admittedNanos);
         }
+        if (admittedIndex == 0 && proposalIndex > seenIndex) {
+            admittedIndex = proposalIndex;
+            admittedNanos = nowNanos;
+        }
+        seenIndex = proposalIndex;
     }
 
     /** Drops all samples, which are valid only within one leadership. */

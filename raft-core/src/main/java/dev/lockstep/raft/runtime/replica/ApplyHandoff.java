@@ -15,7 +15,7 @@ final class ApplyHandoff {
      * On a loop with many busy groups, the interval is the election timeout divided by this. The
      * wait counts as a stall, and must stay well below the fifth at which a follower is slow.
      */
-    private static final int MANY_TURNS_DIVISOR = 16;
+    private static final int BUSY_LOOP_DIVISOR = 16;
 
     private long startedIndex;
     private long startedNanos;
@@ -47,9 +47,9 @@ final class ApplyHandoff {
     }
 
     /** Returns how long batches that nothing awaits may wait after the last start. */
-    static long intervalNanos(boolean manyTurns, Duration electionTimeout) {
-        return manyTurns
-                ? Math.max(INTERVAL_NANOS, electionTimeout.toNanos() / MANY_TURNS_DIVISOR)
+    static long intervalNanos(boolean isLoopBusy, Duration electionTimeout) {
+        return isLoopBusy
+                ? Math.max(INTERVAL_NANOS, electionTimeout.toNanos() / BUSY_LOOP_DIVISOR)
                 : INTERVAL_NANOS;
     }
 }

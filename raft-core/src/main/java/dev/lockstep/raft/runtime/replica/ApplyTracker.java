@@ -7,42 +7,30 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.apply.Applier;
+import dev.lockstep.raft.runtime.apply.ApplyQueue;
 import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.request.AppendedProposals;
 import dev.lockstep.raft.runtime.request.Proposal;
-import dev.lockstep.raft.runtime.request.Proposals;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the batches submitted to the {@link Applier}: the proposals that each completes, and
- * whether its completion must wake the core loop. Confined to the core loop unless noted.
+ * Tracks the batches submitted to the {@link Applier}: when they start, and whether their
+ * completion must wake the core loop. Confined to the core loop unless noted.
  */
 final class ApplyTracker implements Applier.Listener {
-    private final Replica replica;
+    private final CoreDriver driver;
     private final RaftCore core;
-    private final Proposals proposals;
+    private final AppendedProposals proposals;
+    private final GroupTurn turn;
     private final GroupView view;
-
-    /** The batches in flight that have proposals. */
-    private @Nullable Batch first;
-
-    private @Nullable Batch last;
+    private final ApplyQueue queue;
+    private final ApplyHandoff handoff = new ApplyHandoff();
 
     private long submittedIndex;
 
     /** Progress up to this index wakes the core loop. Read by the apply thread. */
     private volatile long awaitedIndex;
-
-    private static final class Batch {
-        final long lastIndex;
-        final @Nullable Proposal[] waiting;
-        @Nullable Batch next;
-
-        Batch(long lastIndex, @Nullable Proposal[] waiting) {
-            this.lastIndex = lastIndex;
-            this.waiting = waiting;
-        }
-    }
 
     /** Tells the core loop that the applier has reached an index. */
     private final class Report extends GroupTurn.Task {
@@ -50,7 +38,7 @@ final class ApplyTracker implements Applier.Listener {
         private final boolean awaited;
 
         Report(long index) {
-            super(replica.turn());
+            super(ApplyTracker.this.turn);
             this.index = index;
             this.awaited = index <= awaitedIndex;
         }
@@ -62,15 +50,18 @@ final class ApplyTracker implements Applier.Listener {
 
         @Override
         public void perform() {
-            finished(index);
+            proposals.applied(index);
+            driver.step(new Event.Applied(index));
         }
     }
 
-    ApplyTracker(Replica replica, RaftCore core, Proposals proposals, GroupView view) {
-        this.replica = replica;
-        this.core = core;
+    ApplyTracker(CoreDriver driver, GroupHandle handle, AppendedProposals proposals) {
+        this.driver = driver;
+        this.core = driver.core();
         this.proposals = proposals;
-        this.view = view;
+        this.turn = handle.turn();
+        this.view = handle.view();
+        this.queue = handle.applyQueue();
     }
 
     /** Returns the last index submitted to the applier, in a batch or a snapshot. */
@@ -78,64 +69,49 @@ final class ApplyTracker implements Applier.Listener {
         return submittedIndex;
     }
 
-    /** Returns the last index whose completion is urgent. */
-    long awaitedIndex() {
-        return awaitedIndex;
-    }
-
     void startAfter(long index) {
         submittedIndex = index;
     }
 
-    /**
-     * Records a batch that is being submitted.
-     *
-     * @return the proposal waiting for each entry, or null where there is none; may be empty if
-     *     there is none at all
-     */
-    @Nullable Proposal[] submit(List<Entry> entries, Role role) {
+    /** Queues committed entries, with the proposals that wait for them. */
+    void submit(List<Entry> entries, Applier applier) {
         submittedIndex = entries.get(entries.size() - 1).index();
         @Nullable Proposal[] waiting = proposals.takeFor(entries);
-        boolean hasProposals = hasAny(waiting);
-        if (hasProposals) {
-            Batch batch = new Batch(submittedIndex, waiting);
-            if (last == null) {
-                first = batch;
-            } else {
-                last.next = batch;
-            }
-            last = batch;
-        }
-        if (hasProposals || isAwaited(role)) {
+        // A follower with a small backlog can learn of the progress with its next message.
+        if (waiting.length > 0
+                || driver.announced().role() != Role.FOLLOWER
+                || core.unappliedBytes() > driver.options().maxApplyingBytes() / 2) {
             awaitedIndex = submittedIndex;
         }
-        return waiting;
+        queue.enqueue(applier.batch(entries, waiting));
     }
 
     /**
-     * Returns whether a batch without proposals is urgent. A follower with a small backlog can
-     * process it with its next message.
+     * Starts the queued batches, unless they can wait for a later turn.
+     *
+     * @param needsMemory whether other groups need the memory that the state machine releases
+     * @param hasSubscribers whether a subscriber may wait for any entry
      */
-    private boolean isAwaited(Role role) {
-        return role != Role.FOLLOWER
-                || core.unappliedBytes() > replica.options().maxApplyingBytes() / 2;
-    }
-
-    private static boolean hasAny(@Nullable Proposal[] waiting) {
-        for (Proposal proposal : waiting) {
-            if (proposal != null) {
-                return true;
-            }
+    void start(boolean needsMemory, boolean hasSubscribers, long now) {
+        if (needsMemory || core.commitIndex() > submittedIndex) {
+            awaitSubmitted();
         }
-        return false;
+        CoreLoop loop = turn.loop();
+        long awaited = hasSubscribers ? submittedIndex : awaitedIndex;
+        boolean expectsMore = core.commitIndex() < core.lastIndex() && !driver.isStopped();
+        long interval =
+                ApplyHandoff.intervalNanos(loop.isBusy(now), driver.options().electionTimeout());
+        if (handoff.endOfTurn(submittedIndex, awaited, expectsMore, interval, now)) {
+            queue.start(loop.applyWakeups, now);
+        }
     }
 
     /** Makes the batches in flight urgent, because their memory is needed. */
-    void awaitSubmitted() {
+    private void awaitSubmitted() {
         if (awaitedIndex < submittedIndex) {
             awaitedIndex = submittedIndex;
             if (view.appliedIndex() > core.appliedIndex()) {
-                replica.turn().post(() -> {}); // one has just finished without waking the loop
+                turn.post(() -> {}); // one has just finished without waking the loop
             }
         }
     }
@@ -150,7 +126,7 @@ final class ApplyTracker implements Applier.Listener {
     /** Reports progress. Called on the apply thread. */
     @Override
     public void applied(long index) {
-        replica.turn().submit(new Report(index));
+        turn.submit(new Report(index));
         // Published after the post, so that a request made on seeing this index is handled after
         // the replica has learned it.
         view.applied(index);
@@ -158,36 +134,11 @@ final class ApplyTracker implements Applier.Listener {
 
     @Override
     public void failed(Fault fault) {
-        replica.post(() -> replica.fail(fault));
+        driver.post(new Event.Failed(fault));
     }
 
     @Override
     public void hashed(StateHash hash) {
-        replica.post(() -> replica.step(new Event.Hashed(hash)));
-    }
-
-    private void finished(long index) {
-        while (first != null && first.lastIndex <= index) {
-            Batch batch = first;
-            first = batch.next;
-            batch.next = null;
-            if (first == null) {
-                last = null;
-            }
-            proposals.finished(batch.waiting);
-        }
-        replica.step(new Event.Applied(index));
-    }
-
-    /** Returns whether a local or forwarded proposal is waiting for a submitted batch. */
-    boolean hasPendingResults() {
-        for (Batch batch = first; batch != null; batch = batch.next) {
-            for (Proposal proposal : batch.waiting) {
-                if (proposal != null && !proposal.isFinished()) {
-                    return true;
-                }
-            }
-        }
-        return false;
+        driver.post(new Event.Hashed(hash));
     }
 }

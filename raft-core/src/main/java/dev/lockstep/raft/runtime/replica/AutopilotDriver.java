@@ -12,6 +12,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.monitor.StatusPublisher;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.RaftListener;
 import java.util.List;
@@ -41,7 +42,8 @@ public final class AutopilotDriver implements RaftListener {
      */
     private static final int PAUSE_INTERVALS = 2;
 
-    private final Replica replica;
+    private final CoreDriver driver;
+    private final StatusPublisher publisher;
     private final RaftCore core;
     private final GroupHandle handle;
     private final AutopilotPolicy policy;
@@ -52,12 +54,17 @@ public final class AutopilotDriver implements RaftListener {
     private List<ReplicaId> sampledQuiescent = List.of();
     private List<PeerProgress> sampledStalled = List.of();
 
-    private AutopilotDriver(Replica replica, AutopilotRules rules) {
-        this.replica = replica;
-        core = replica.core();
-        handle = replica.handle();
-        policy = new AutopilotPolicy(core.self(), rules, replica.options().electionTimeout());
-        intervalNanos = replica.options().electionTimeout().toNanos();
+    private AutopilotDriver(
+            CoreDriver driver,
+            GroupHandle handle,
+            StatusPublisher publisher,
+            AutopilotRules rules) {
+        this.driver = driver;
+        this.publisher = publisher;
+        core = driver.core();
+        this.handle = handle;
+        policy = new AutopilotPolicy(core.self(), rules, driver.options().electionTimeout());
+        intervalNanos = driver.options().electionTimeout().toNanos();
     }
 
     /**
@@ -70,7 +77,8 @@ public final class AutopilotDriver implements RaftListener {
                 .submit(
                         false,
                         open -> {
-                            new AutopilotDriver(open, rules).listen();
+                            new AutopilotDriver(open.driver(), group, open.publisher(), rules)
+                                    .listen();
                             ReplicaId self = open.core().self();
                             if (rules.standbys().contains(self.node())
                                     && !self.isWitness()
@@ -114,9 +122,9 @@ public final class AutopilotDriver implements RaftListener {
 
     /** Intervals end at multiples of their length, so that all groups wake the loop together. */
     private void startInterval(long term, long now) {
-        if (intervalNanos != replica.options().electionTimeout().toNanos()) {
-            intervalNanos = replica.options().electionTimeout().toNanos();
-            policy.changeInterval(replica.options().electionTimeout());
+        if (intervalNanos != driver.options().electionTimeout().toNanos()) {
+            intervalNanos = driver.options().electionTimeout().toNanos();
+            policy.changeInterval(driver.options().electionTimeout());
         }
         sampledNanos = now;
         sampledCommit = core.commitIndex();
@@ -126,7 +134,7 @@ public final class AutopilotDriver implements RaftListener {
 
     private void endInterval(long term) {
         Configuration configuration = handle.view().configuration();
-        if (replica.isStopped()
+        if (driver.isStopped()
                 || core.role() != Role.LEADER
                 || core.term() != term
                 || configuration == null) {
@@ -140,7 +148,7 @@ public final class AutopilotDriver implements RaftListener {
                 peers.stream().map(PeerProgress::replica).filter(this::isQuiescent).toList();
         sampledStalled = peers.stream().filter(this::isStalled).toList();
         startInterval(term, now);
-        policy.observe(configuration.membership(), samples, paused, replica::reachabilityChanged);
+        policy.observe(configuration.membership(), samples, paused, publisher::reachabilityChanged);
         MembershipChange change = core.isTransferring() ? null : policy.nextChange(configuration);
         if (change != null) {
             request(change, now + CHANGE_INTERVALS * intervalNanos);
@@ -158,7 +166,7 @@ public final class AutopilotDriver implements RaftListener {
                         || (quiescent && (connected || reconnected));
         boolean current =
                 peer.match() >= sampledCommit
-                        && peer.stalledMillis() < replica.options().electionTimeout().toMillis();
+                        && peer.stalledMillis() < driver.options().electionTimeout().toMillis();
         return new MemberSample(
                 member,
                 responded,
@@ -182,7 +190,7 @@ public final class AutopilotDriver implements RaftListener {
     private boolean isStalled(PeerProgress peer) {
         return peer.lagEntries() > 0
                 && peer.stalledMillis()
-                        >= HUNG_INTERVALS * replica.options().electionTimeout().toMillis();
+                        >= HUNG_INTERVALS * driver.options().electionTimeout().toMillis();
     }
 
     private boolean isQuiescent(ReplicaId member) {
@@ -190,7 +198,7 @@ public final class AutopilotDriver implements RaftListener {
     }
 
     private void request(MembershipChange change, long untilNanos) {
-        replica.log().warn(LOG, "{}: autopilot requests {}", handle.group(), change.steps());
+        handle.log().warn(LOG, "{}: autopilot requests {}", handle.group(), change.steps());
         Waiter<Configuration> waiter = new Waiter<>(Runnable::run);
         CompletableFuture<?> unused =
                 waiter.future().whenComplete((made, cause) -> logOutcome(change, cause));
@@ -203,9 +211,9 @@ public final class AutopilotDriver implements RaftListener {
 
     private void logOutcome(MembershipChange change, @Nullable Throwable cause) {
         if (cause == null) {
-            replica.log().info(LOG, "{}: autopilot completed {}", handle.group(), change.steps());
+            handle.log().info(LOG, "{}: autopilot completed {}", handle.group(), change.steps());
         } else {
-            replica.log()
+            handle.log()
                     .warn(
                             LOG,
                             "{}: autopilot could not confirm {} and retries if it is still needed: {}",

@@ -8,6 +8,7 @@ import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.backup.BackupStream;
 import dev.lockstep.raft.runtime.request.DerivedCall;
 import dev.lockstep.raft.runtime.request.PendingRead;
+import dev.lockstep.raft.runtime.request.Rejections;
 import dev.lockstep.raft.runtime.snapshot.BackupRequest;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.ReadLevel;
@@ -57,7 +58,7 @@ record BackupCall<T>(
     private void snapshot(Replica replica, long index) {
         Fault fault = replica.core().fault();
         if (fault != null) {
-            waiter.fail(Replica.halted(fault));
+            waiter.fail(Rejections.halted(fault));
             return;
         }
         Founding founding = replica.core().foundingState().founding();

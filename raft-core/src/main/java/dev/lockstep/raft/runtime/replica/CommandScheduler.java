@@ -40,7 +40,9 @@ final class CommandScheduler {
     /** Keeps a far deadline from overflowing in nanoseconds. */
     private static final long MAX_WAIT_MILLIS = TimeUnit.DAYS.toMillis(1);
 
-    private final Replica replica;
+    private final CoreDriver driver;
+    private final GroupHandle handle;
+    private final ReplicaRequests requests;
     private final Applier applier;
     private final long term;
 
@@ -75,8 +77,15 @@ final class CommandScheduler {
     private boolean reportedRefusal;
     private boolean reportedStuck;
 
-    CommandScheduler(Replica replica, Applier applier, long term) {
-        this.replica = replica;
+    CommandScheduler(
+            CoreDriver driver,
+            GroupHandle handle,
+            ReplicaRequests requests,
+            Applier applier,
+            long term) {
+        this.driver = driver;
+        this.handle = handle;
+        this.requests = requests;
         this.applier = applier;
         this.term = term;
     }
@@ -88,7 +97,7 @@ final class CommandScheduler {
     /** Returns a reader that reports to this scheduler. */
     ScheduleReader newReader() {
         return new ScheduleReader(
-                term, replica.handle().clock(), reading -> replica.post(() -> onReading(reading)));
+                term, handle.clock(), reading -> handle.turn().post(() -> onReading(reading)));
     }
 
     /** Returns when the next {@link #drain} is needed, or {@code Long.MAX_VALUE}. */
@@ -107,8 +116,8 @@ final class CommandScheduler {
         if ((next == null && refreshNanos == NEVER)
                 || busy
                 || !leads()
-                || replica.core().appliedIndex() < awaitedIndex
-                || replica.handle().lifecycle().isClosing()) {
+                || driver.core().appliedIndex() < awaitedIndex
+                || handle.lifecycle().isClosing()) {
             confirmed = false;
             return;
         }
@@ -126,7 +135,7 @@ final class CommandScheduler {
     }
 
     private boolean leads() {
-        RaftCore core = replica.core();
+        RaftCore core = driver.core();
         return core.role() == Role.LEADER && core.term() == term;
     }
 
@@ -156,7 +165,7 @@ final class CommandScheduler {
         }
         if (reading.failure() != null) {
             // The cause may pass, as a lack of memory does, while no entry changes the state.
-            refreshNanos = Math.min(refreshNanos, replica.nowNanos() + MAX_STUCK_PAUSE_NANOS);
+            refreshNanos = Math.min(refreshNanos, driver.nowNanos() + MAX_STUCK_PAUSE_NANOS);
             reportFailure(reading.failure());
         }
     }
@@ -170,7 +179,6 @@ final class CommandScheduler {
         }
         attempted = command;
         busy = true;
-        GroupHandle handle = replica.handle();
         Attempt attempt = new Attempt(command.dueMillis());
         NotDone refusal = handle.refusalOfCommand(command.command());
         if (refusal != null) {
@@ -185,11 +193,11 @@ final class CommandScheduler {
                         attempt,
                         handle.deadlineNanos());
         handle.admission().accept(proposal.weightBytes());
-        replica.requests().propose(proposal.relayed(ForwardProposal.URGENT_STREAM, 0, 0));
+        requests.propose(proposal.relayed(ForwardProposal.URGENT_STREAM, 0, 0));
     }
 
     private void onApplied() {
-        long now = replica.nowNanos();
+        long now = driver.nowNanos();
         busy = false;
         failures = 0;
         runs++;
@@ -200,9 +208,9 @@ final class CommandScheduler {
 
     private void onFailed(boolean mayBeAppended) {
         busy = false;
-        repeatNanos = replica.nowNanos() + backoffNanos(failures++, MAX_REFUSED_PAUSE_NANOS);
+        repeatNanos = driver.nowNanos() + backoffNanos(failures++, MAX_REFUSED_PAUSE_NANOS);
         if (mayBeAppended) {
-            awaitedIndex = replica.core().lastIndex();
+            awaitedIndex = driver.core().lastIndex();
         }
     }
 
@@ -244,13 +252,14 @@ final class CommandScheduler {
         }
 
         private void end(Runnable outcome) {
-            replica.post(
-                    () -> {
-                        if (!ended) {
-                            ended = true;
-                            outcome.run();
-                        }
-                    });
+            handle.turn()
+                    .post(
+                            () -> {
+                                if (!ended) {
+                                    ended = true;
+                                    outcome.run();
+                                }
+                            });
         }
     }
 
@@ -259,13 +268,13 @@ final class CommandScheduler {
     private void reportFailure(Throwable failure) {
         if (!reportedFailure) {
             reportedFailure = true;
-            replica.log()
+            handle.log()
                     .error(
                             LOG,
                             "{}: the state machine threw when asked for its next scheduled command."
                                     + " No timer runs while it throws; other commands are not"
                                     + " affected. Fix nextScheduledCommand or nextScheduledPayload",
-                            replica.handle().group(),
+                            handle.group(),
                             failure);
         }
     }
@@ -273,12 +282,12 @@ final class CommandScheduler {
     private void reportRefusal(NotDone refusal) {
         if (!reportedRefusal) {
             reportedRefusal = true;
-            replica.log()
+            handle.log()
                     .warn(
                             LOG,
                             "{}: a scheduled command was refused. It is retried, and later timers"
                                     + " wait for it. Cause: {}",
-                            replica.handle().group(),
+                            handle.group(),
                             refusal.getMessage());
         }
     }
@@ -286,7 +295,7 @@ final class CommandScheduler {
     private void reportStuck(ScheduledCommand<Payload> command) {
         if (!reportedStuck) {
             reportedStuck = true;
-            replica.log()
+            handle.log()
                     .warn(
                             LOG,
                             "{}: the command scheduled for log time {} has run {} times and is still"
@@ -294,7 +303,7 @@ final class CommandScheduler {
                                     + " Make it remove or move its deadline, also when its timestamp"
                                     + " equals the deadline. If it works in batches, use"
                                     + " ScheduledCommand.withBacklog",
-                            replica.handle().group(),
+                            handle.group(),
                             command.dueMillis(),
                             runs);
         }

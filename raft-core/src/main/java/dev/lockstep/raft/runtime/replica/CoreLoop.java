@@ -50,11 +50,13 @@ public final class CoreLoop implements CoreScheduler {
     /** The most mailbox tasks that run before effects are drained. */
     private static final int BATCH = 1024;
 
-    /** From this many groups in one batch, their messages and wake-ups are worth merging. */
+    /**
+     * From this many writing groups in one batch, their messages and wake-ups are worth merging.
+     */
     public static final int MANY_GROUPS = 32;
 
     /** How long a batch with many writes counts, because small batches come between large ones. */
-    private static final long MANY_WRITES_NANOS = 25_000_000;
+    private static final long BUSY_NANOS = 25_000_000;
 
     private final Clock clock;
     private final Transport transport;
@@ -77,13 +79,8 @@ public final class CoreLoop implements CoreScheduler {
 
     private boolean isStepping;
 
-    /** Whether the current batch has so many groups that they do not stay in the CPU's cache. */
-    private boolean hasManyTurns;
-
     private int writesInBatch;
-    private long manyWritesUntilNanos = Long.MIN_VALUE;
-
-    private final Arrivals arrivals = new Arrivals(this);
+    private long busyUntilNanos = Long.MIN_VALUE;
 
     private final Replicas replicas = new Replicas(this);
     private final List<GroupTurn> due = new ArrayList<>();
@@ -281,13 +278,9 @@ public final class CoreLoop implements CoreScheduler {
         return shared.hashTurns();
     }
 
-    boolean hasManyTurns() {
-        return hasManyTurns;
-    }
-
     /** Returns whether many groups have just written in one batch. Heartbeats do not count. */
-    boolean hasManyWrites(long nowNanos) {
-        return nowNanos < manyWritesUntilNanos;
+    boolean isBusy(long nowNanos) {
+        return nowNanos < busyUntilNanos;
     }
 
     SharedTimers sharedTimers() {
@@ -373,7 +366,7 @@ public final class CoreLoop implements CoreScheduler {
 
     void write(GroupCommitWriter.Job job) {
         if (++writesInBatch >= MANY_GROUPS) {
-            manyWritesUntilNanos = job.queuedNanos() + MANY_WRITES_NANOS;
+            busyUntilNanos = job.queuedNanos() + BUSY_NANOS;
         }
         if (writer != null) {
             writer.add(job);
@@ -389,7 +382,6 @@ public final class CoreLoop implements CoreScheduler {
             beginBatch();
         }
         long startNanos = batchNanos;
-        arrivals.deliverCollected(); // they precede the events of their connection
         for (int i = 0; i < BATCH; i++) {
             Runnable task = mailbox.poll();
             if (task == null) {
@@ -438,10 +430,8 @@ public final class CoreLoop implements CoreScheduler {
         }
         unflushed = false;
         try {
-            hasManyTurns = due.size() >= MANY_GROUPS;
             for (int i = 0; i < due.size(); i++) {
-                due.get(i).runTasks();
-                due.get(i).endTurn();
+                due.get(i).run();
             }
         } finally {
             applyWakeups.flush();
@@ -458,18 +448,35 @@ public final class CoreLoop implements CoreScheduler {
 
     // ---- called by the transport ----
 
-    public void received(Envelope envelope) {
+    /** Takes one message, or a run of one sender's forwarded proposals or replies for a group. */
+    public void received(List<Envelope> run) {
         if (loop.inLoop()) {
             beginBatch();
-            arrivals.collect(envelope);
+            deliver(run);
+        } else {
+            run.forEach(this::handOver);
+        }
+    }
+
+    /** Passes messages to their group's turn. They are dropped if it is not open on this loop. */
+    private void deliver(List<Envelope> run) {
+        Envelope first = run.get(0);
+        if (run.size() == 1 && failureDetector.received(first.from().node(), first.message())) {
             return;
         }
+        GroupTurn turn = owners.get(first.group());
+        if (turn != null && turn.loop() == this) {
+            turn.arrived(run);
+        }
+    }
+
+    private void handOver(Envelope envelope) {
         long bytes = InboundLimiter.bytesOf(envelope.message());
         if (inbound.tryAcquire(envelope.message(), bytes)) {
             postQuietly(
                     () -> {
                         inbound.delivered(envelope.message(), bytes);
-                        arrivals.deliver(envelope);
+                        deliver(List.of(envelope));
                     });
             if (!inTransportLoop()) {
                 runSoon();
@@ -486,17 +493,6 @@ public final class CoreLoop implements CoreScheduler {
         }
     }
 
-    /** Takes a run of forwarded commands or results as a whole, or returns false. */
-    public boolean takesRun(List<Envelope> run) {
-        if (!loop.inLoop() || !Arrivals.isForwarding(run.get(0))) {
-            return false;
-        }
-        beginBatch();
-        arrivals.deliverCollected(); // they precede the run
-        arrivals.deliverRun(run);
-        return true;
-    }
-
     /** Returns whether the transport should slow the peers. Thread-safe. */
     public boolean isBacklogged() {
         return inbound.isBacklogged();
@@ -504,9 +500,6 @@ public final class CoreLoop implements CoreScheduler {
 
     /** Signals that the transport has no more messages for now. */
     public void endOfBatch() {
-        if (loop.inLoop()) {
-            arrivals.deliverCollected();
-        }
         if (loop.inLoop() && (!due.isEmpty() || unflushed)) {
             runSoon(); // deferred, so that other connections can add to the batch
         } else if (hasUnannouncedMessages && inTransportLoop()) {

@@ -9,15 +9,17 @@ import org.jspecify.annotations.Nullable;
  * fires early once and is set again. Confined to the core loop.
  */
 final class DeadlineTimer extends GroupTurn.Task implements SharedTimers.Listener {
-    private final Replica replica;
+    private final CoreDriver driver;
+    private final CoreLoop loop;
     private long setNanos = Long.MAX_VALUE;
 
     /** Null unless this replica has a timer of its own on the event loop. */
     private EventLoop.@Nullable Cancellation own;
 
-    DeadlineTimer(Replica replica, GroupTurn turn) {
+    DeadlineTimer(CoreDriver driver, GroupTurn turn) {
         super(turn);
-        this.replica = replica;
+        this.driver = driver;
+        this.loop = turn.loop();
     }
 
     /**
@@ -30,9 +32,9 @@ final class DeadlineTimer extends GroupTurn.Task implements SharedTimers.Listene
             cancel();
             setNanos = deadlineNanos;
             if (isHeartbeat) {
-                replica.turn().loop().sharedTimers().add(deadlineNanos, this);
+                loop.sharedTimers().add(deadlineNanos, this);
             } else {
-                own = replica.turn().loop().at(deadlineNanos, this);
+                own = loop.at(deadlineNanos, this);
             }
         }
     }
@@ -56,6 +58,6 @@ final class DeadlineTimer extends GroupTurn.Task implements SharedTimers.Listene
     public void perform() {
         setNanos = Long.MAX_VALUE;
         cancel(); // an earlier deadline may have been set since this wakeup was queued
-        replica.step(Event.Wake.INSTANCE);
+        driver.step(Event.Wake.INSTANCE);
     }
 }

@@ -15,14 +15,14 @@ final class DeferralTimer extends GroupTurn.Task implements SharedTimers.Listene
     /** The rounding adds at most the wait divided by this, unless the wait is short. */
     private static final int STEPS_PER_WAIT = 4;
 
-    private final Replica replica;
+    private final CoreDriver driver;
     private final SharedTimers timers;
     private long wantedNanos = RaftCore.NO_DEADLINE;
     private long setNanos = RaftCore.NO_DEADLINE;
 
-    DeferralTimer(Replica replica, GroupTurn turn) {
+    DeferralTimer(CoreDriver driver, GroupTurn turn) {
         super(turn);
-        this.replica = replica;
+        this.driver = driver;
         this.timers = turn.loop().sharedTimers();
     }
 
@@ -54,6 +54,6 @@ final class DeferralTimer extends GroupTurn.Task implements SharedTimers.Listene
 
     @Override
     public void perform() {
-        replica.step(Event.Wake.INSTANCE);
+        driver.step(Event.Wake.INSTANCE);
     }
 }

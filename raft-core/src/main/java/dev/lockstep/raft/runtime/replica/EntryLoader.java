@@ -30,7 +30,8 @@ final class EntryLoader {
     private static final Logger LOG = Loggers.of(EntryLoader.class);
 
     private final GroupId group;
-    private final Replica replica;
+    private final CoreDriver driver;
+    private final ReplicaMemory memory;
     private final RaftCore core;
     private final LogStore store;
     private final EventLoop readLoop;
@@ -42,14 +43,15 @@ final class EntryLoader {
     private volatile boolean closed;
 
     EntryLoader(
-            Replica replica,
-            RaftCore core,
+            CoreDriver driver,
+            ReplicaMemory memory,
             GroupHandle handle,
             LogStore store,
             EventLoop readLoop) {
         this.group = handle.group();
-        this.replica = replica;
-        this.core = core;
+        this.driver = driver;
+        this.memory = memory;
+        this.core = driver.core();
         this.store = store;
         this.readLoop = readLoop;
         this.handle = handle;
@@ -104,7 +106,7 @@ final class EntryLoader {
                     return;
                 }
             }
-            finish(page, () -> replica.step(new Event.Loaded(effect.from(), entries)));
+            finish(page, () -> driver.step(new Event.Loaded(effect.from(), entries)));
         } catch (Throwable e) {
             finish(page, () -> notLoaded(effect, termThen, e));
         }
@@ -114,15 +116,16 @@ final class EntryLoader {
      * Delivers the outcome, and releases the page once the replica is charged for what it keeps.
      */
     private void finish(MemoryBudget.Account page, Runnable outcome) {
-        replica.post(
-                () -> {
-                    try {
-                        pages.remove(page);
-                        outcome.run();
-                    } finally {
-                        replica.memory().dispatched(page);
-                    }
-                });
+        handle.turn()
+                .post(
+                        () -> {
+                            try {
+                                pages.remove(page);
+                                outcome.run();
+                            } finally {
+                                memory.dispatched(page);
+                            }
+                        });
     }
 
     /** Cancels the reads that have not started. */
@@ -138,21 +141,23 @@ final class EntryLoader {
     private void notLoaded(Effect.Load effect, long termThen, Throwable cause) {
         long from = effect.from();
         if (from < core.firstIndex() || core.termAt(from) != termThen) {
-            replica.step(new Event.Loaded(from, List.of()));
+            driver.step(new Event.Loaded(from, List.of()));
         } else if (isCorruption(cause)) {
             JvmErrors.rethrow(cause);
-            replica.step(
+            driver.step(
                     new Event.EntryCorrupt(
                             new LogPosition(termThen, from),
                             corruptionFault(termThen, from, cause)));
         } else if (cause instanceof OutOfMemoryError) { // transient, and not a disk failure
-            replica.log()
+            handle.log()
                     .warn(LOG, "Out of memory while reading entries of group {}; retrying", group);
-            replica.runAfter(
-                    () -> load(effect, termThen), handle.options().heartbeatInterval().toNanos());
+            handle.coreLoop()
+                    .after(
+                            handle.options().heartbeatInterval().toNanos(),
+                            () -> load(effect, termThen));
         } else {
             JvmErrors.rethrow(cause);
-            replica.fail(GroupCommitWriter.faultOf(cause));
+            driver.step(new Event.Failed(GroupCommitWriter.faultOf(cause)));
         }
     }
 

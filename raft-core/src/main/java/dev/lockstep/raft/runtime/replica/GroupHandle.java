@@ -70,6 +70,7 @@ public final class GroupHandle implements PendingCall.Group {
     private volatile long lastId;
 
     private final GroupLifecycle lifecycle;
+    private final ProposalInbox inbox;
     private final EventFeed events;
 
     private final CatchUpCheck catchUp = new CatchUpCheck(this);
@@ -123,6 +124,7 @@ public final class GroupHandle implements PendingCall.Group {
                             pendingBytes.close();
                             whenClosed.accept(this);
                         });
+        this.inbox = new ProposalInbox(turn, lifecycle, admission);
     }
 
     @Override
@@ -235,53 +237,19 @@ public final class GroupHandle implements PendingCall.Group {
         }
         ProposalCall<T> call = proposalCall(mapper);
         CompletableFuture<T> future = call.future();
-        PostedProposal proposal = new PostedProposal(EntryKind.COMMAND, command.compact(), call);
+        Proposal proposal = newProposal(EntryKind.COMMAND, command.compact(), call);
         if (stream != ForwardProposal.URGENT_STREAM) {
             proposal.relayed(stream, position, after);
         } else if (validator.isEssential(EntryKind.COMMAND, command)) {
             proposal.relayed(stream, 0, 0);
             call.bypassCallbackExecutor();
         }
-        loop.post(proposal);
+        inbox.add(proposal);
         return future;
     }
 
-    /** A client's proposal, which is also the task that takes it to the replica. */
-    private final class PostedProposal extends Proposal implements Runnable, GroupTurn.Work {
-        PostedProposal(EntryKind kind, Payload payload, Completion completion) {
-            super(GroupHandle.this.nextId(), kind, payload, completion, deadlineNanos());
-        }
-
-        @Override
-        public void run() {
-            turn.add(this, true);
-        }
-
-        @Override
-        public void perform() {
-            Replica open = lifecycle.openReplica();
-            if (open != null) {
-                startOn(open);
-                return;
-            }
-            lifecycle.new Request(true) {
-                @Override
-                void start(Replica opened) {
-                    startOn(opened);
-                }
-
-                @Override
-                void fail(NotDone cause) {
-                    admission.withdrawn(weightBytes());
-                    completion.notDone(cause);
-                }
-            }.perform();
-        }
-
-        private void startOn(Replica open) {
-            admission.taken(weightBytes());
-            open.requests().propose(this);
-        }
+    private Proposal newProposal(EntryKind kind, Payload payload, Completion completion) {
+        return new Proposal(nextId(), kind, payload, completion, deadlineNanos());
     }
 
     /**
@@ -346,9 +314,9 @@ public final class GroupHandle implements PendingCall.Group {
             Payload encoded, Completion completion, long stream, long position, long after) {
         NotDone refusal = refusalOfProposal(EntryKind.SESSION_COMMAND, encoded);
         if (refusal == null) {
-            PostedProposal proposal = inSession(EntryKind.SESSION_COMMAND, encoded, completion);
+            Proposal proposal = inSession(EntryKind.SESSION_COMMAND, encoded, completion);
             proposal.relayed(stream, position, after);
-            loop.post(proposal);
+            inbox.add(proposal);
         } else {
             loop.metrics().proposalRefused(group, refusal.reason());
         }
@@ -361,28 +329,12 @@ public final class GroupHandle implements PendingCall.Group {
         if (refusal != null) {
             completion.notDone(refusal);
         } else {
-            loop.post(inSession(kind, payload, completion));
+            inbox.add(inSession(kind, payload, completion));
         }
     }
 
-    private PostedProposal inSession(EntryKind kind, Payload payload, Completion completion) {
-        return new PostedProposal(kind, payload, new SessionCompletion(completion, group));
-    }
-
-    /** Proposes a session expiry, bypassing admission limits. Called on the leader's core loop. */
-    void proposeExpiry(Replica leader, Payload expire) {
-        proposeAsLeader(leader, EntryKind.SESSION, expire);
-    }
-
-    /** Proposes an entry that no client waits for. Runs on the core loop. */
-    void proposeAsLeader(Replica leader, EntryKind kind, Payload payload) {
-        if (!lifecycle.isCurrent(leader)) {
-            return; // the replica was closed meanwhile
-        }
-        Completion unobserved = new ProposalCall<>(this, (index, response) -> response, null);
-        Proposal proposal = new Proposal(nextId(), kind, payload, unobserved, deadlineNanos());
-        admission.accept(proposal.weightBytes());
-        leader.requests().propose(proposal);
+    private Proposal inSession(EntryKind kind, Payload payload, Completion completion) {
+        return newProposal(kind, payload, new SessionCompletion(completion, group));
     }
 
     <T> ProposalCall<T> proposalCall(ResultMapper<T> mapper) {

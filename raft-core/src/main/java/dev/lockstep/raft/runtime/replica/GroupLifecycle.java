@@ -299,11 +299,6 @@ public final class GroupLifecycle {
 
     // ---- on the core loop ----
 
-    /** Returns whether the given replica is the open one. */
-    boolean isCurrent(Replica other) {
-        return replica == other;
-    }
-
     /** Returns the timers that end when the replica opens or stops. */
     GroupTimers timers() {
         if (timers == null) {

@@ -1,8 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.message.Heartbeat;
-import dev.lockstep.raft.message.Message;
-import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
@@ -24,7 +22,7 @@ public final class GroupTurn {
     private final CoreLoop loop;
     private final GroupLogger log;
 
-    private final ArrayDeque<Work> tasks = new ArrayDeque<>(2);
+    private final ArrayDeque<Task> tasks = new ArrayDeque<>(2);
 
     /** Whether the replica has closed, so that no later turn would run a deferred task. */
     private boolean detached;
@@ -37,7 +35,7 @@ public final class GroupTurn {
     private @Nullable Replica replica;
 
     /** Work for one group. Running it on the core loop enqueues it for the group's turn. */
-    abstract static class Task implements Runnable, Work {
+    abstract static class Task implements Runnable {
         private final GroupTurn turn;
 
         Task(GroupTurn turn) {
@@ -52,15 +50,12 @@ public final class GroupTurn {
             return true;
         }
 
+        abstract void perform();
+
         @Override
         public final void run() {
             turn.add(this, isAwaited());
         }
-    }
-
-    /** What a turn runs. Classes that cannot extend {@link Task} add themselves to the turn. */
-    interface Work {
-        void perform();
     }
 
     GroupTurn(CoreLoop loop, GroupLogger log) {
@@ -106,7 +101,7 @@ public final class GroupTurn {
      *
      * @param awaited whether to schedule a turn for it
      */
-    void add(Work queued, boolean awaited) {
+    void add(Task queued, boolean awaited) {
         tasks.addLast(queued);
         if (awaited || detached) {
             schedule();
@@ -139,53 +134,38 @@ public final class GroupTurn {
         }
     }
 
-    /** Queues a message for the next turn. Only a heartbeat costs a cache miss on the replica. */
-    void arrived(ReplicaId from, Message message) {
+    /** Queues a message or a run for the next turn, as one task. */
+    void arrived(List<Envelope> run) {
         Replica open = replica;
         if (open == null) {
             return;
         }
-        if (message instanceof Heartbeat heartbeat) {
-            open.heartbeatQueued(heartbeat);
+        if (run.get(0).message() instanceof Heartbeat heartbeat) {
+            open.messages().queued(heartbeat);
         }
         add(
                 new Task(this) {
                     @Override
-                    public void perform() {
-                        open.receive(from, message);
+                    void perform() {
+                        open.messages().receive(run);
                     }
                 },
                 true);
-    }
-
-    /** Queues forwarded commands and their results for the next turn, as one task. */
-    void arrived(List<Envelope> run) {
-        Replica open = replica;
-        if (open != null) {
-            add(() -> receiveAll(open, run), true);
-        }
-    }
-
-    private void receiveAll(Replica open, List<Envelope> run) {
-        for (int i = 0; i < run.size(); i++) {
-            Envelope envelope = run.get(i);
-            try {
-                open.receive(envelope.from(), envelope.message());
-            } catch (Throwable e) { // the other messages must still be handled
-                JvmErrors.rethrow(e);
-                log.bug(LOG, "A task of group {} failed; this is a bug", e);
-            }
-        }
     }
 
     CoreLoop loop() {
         return loop;
     }
 
-    /** Starts the turn. The core loop calls this and {@link #endTurn} once per scheduled turn. */
-    void runTasks() {
+    /** Runs a scheduled turn: the tasks, and then the replica's drain. */
+    void run() {
+        runTasks();
+        endTurn();
+    }
+
+    private void runTasks() {
         runsTasks = true;
-        for (Work queued = tasks.poll(); queued != null; queued = tasks.poll()) {
+        for (Task queued = tasks.poll(); queued != null; queued = tasks.poll()) {
             try {
                 queued.perform();
             } catch (Throwable e) {
@@ -196,8 +176,7 @@ public final class GroupTurn {
         runsTasks = false;
     }
 
-    /** Drains the effects of the tasks. */
-    void endTurn() {
+    private void endTurn() {
         Replica open = replica;
         if (open != null) {
             try {

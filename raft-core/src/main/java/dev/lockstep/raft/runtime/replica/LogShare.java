@@ -41,15 +41,19 @@ final class LogShare {
      * @param previous the result of the last call
      */
     static @Nullable LogShare update(
-            @Nullable LogShare previous, Replica replica, LogStore store, long nowNanos) {
+            @Nullable LogShare previous,
+            CoreDriver driver,
+            GroupHandle handle,
+            LogStore store,
+            long nowNanos) {
         long limit = store.limitBytes();
         if (limit == 0) {
             return null;
         }
-        RaftCore core = replica.core();
+        RaftCore core = driver.core();
         long used = store.usedBytes();
         // The total is an upper bound that needs no lookup.
-        long held = used < limit / 2 ? used : store.usedBytes(replica.handle().group());
+        long held = used < limit / 2 ? used : store.usedBytes(handle.group());
         long available = FairShare.STORED.available(held, limit - used);
         core.allowLogBytes(available - core.pinnedBytes()); // the store may not have these yet
         if (available > held / NEAR_DIVISOR || core.commitIndex() < core.firstIndex()) {
@@ -59,28 +63,29 @@ final class LogShare {
                 previous != null && previous.firstIndex == core.firstIndex()
                         ? previous
                         : new LogShare(core.firstIndex());
-        if (nowNanos >= near.nextRequestNanos && !replica.isStopped()) {
-            near.requestCompaction(replica, held, limit, nowNanos);
+        if (nowNanos >= near.nextRequestNanos && !driver.isStopped()) {
+            near.requestCompaction(driver, handle, held, limit, nowNanos);
         }
         return near;
     }
 
-    private void requestCompaction(Replica replica, long held, long limit, long nowNanos) {
-        if (requests > 0 && !hasWarned && replica.core().isLogShareUsed()) {
+    private void requestCompaction(
+            CoreDriver driver, GroupHandle handle, long held, long limit, long nowNanos) {
+        if (requests > 0 && !hasWarned && driver.core().isLogShareUsed()) {
             hasWarned = true;
-            replica.log()
+            handle.log()
                     .warn(
                             LOG,
                             "Group {} holds {} of the {} bytes of this host's log, and takes no entries "
                                     + "here until a snapshot succeeds. No data is lost. Check its state "
                                     + "machine and 'lockstep resources', or raise storage.log-bytes",
-                            replica.handle().group(),
+                            handle.group(),
                             held,
                             limit);
         }
-        long timeoutNanos = replica.options().electionTimeout().toNanos();
+        long timeoutNanos = driver.options().electionTimeout().toNanos();
         nextRequestNanos = nowNanos + (timeoutNanos << requests);
         requests = Math.min(requests + 1, MAX_DOUBLINGS);
-        replica.step(new Event.Snapshots(new SnapshotEvent.LogNearLimit()));
+        driver.step(new Event.Snapshots(new SnapshotEvent.LogNearLimit()));
     }
 }

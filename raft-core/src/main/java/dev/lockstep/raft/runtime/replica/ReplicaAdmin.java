@@ -2,9 +2,11 @@ package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.RequestChange;
 import dev.lockstep.raft.model.Configuration;
@@ -20,18 +22,22 @@ import dev.lockstep.raft.runtime.admin.CopyCountRequests;
 import dev.lockstep.raft.runtime.admin.LeaderProbe;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
+import dev.lockstep.raft.runtime.request.Rejections;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyFields;
 import dev.lockstep.raft.spi.EventLoop;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Handles one replica's administrative requests, from this host and from peers: membership changes,
  * leadership transfers and copy counts. Confined to the core loop.
  */
-final class ReplicaAdmin {
-    private final Replica replica;
+final class ReplicaAdmin implements AdminCoordinator.Owner {
+    private final CoreDriver driver;
+    private final AnnouncedRole announced;
+    private final ReplicaSender sender;
     private final RaftCore core;
     private final GroupHandle handle;
     private final ReplySender replies;
@@ -41,18 +47,32 @@ final class ReplicaAdmin {
     /** Null until this replica asks a leader for a count. */
     private @Nullable CopyCountRequests copyCounts;
 
-    ReplicaAdmin(
-            Replica replica,
-            RaftCore core,
-            GroupHandle handle,
-            ReplySender replies,
-            AdminCoordinator coordinator) {
-        this.replica = replica;
-        this.core = core;
+    ReplicaAdmin(CoreDriver driver, GroupHandle handle, ReplicaSender sender, ReplySender replies) {
+        this.driver = driver;
+        this.announced = driver.announced();
+        this.sender = sender;
+        this.core = driver.core();
         this.handle = handle;
         this.replies = replies;
-        this.coordinator = coordinator;
+        this.coordinator =
+                new AdminCoordinator(
+                        handle.coreLoop(), driver.options(), core.self(), this, handle.view());
         this.peerList = new PeerListCheck(core, handle);
+    }
+
+    @Override
+    public void step(Event event) {
+        driver.step(event);
+    }
+
+    @Override
+    public boolean sendSoon(ReplicaId to, Message message) {
+        return sender.sendSoon(to, message);
+    }
+
+    @Override
+    public Map<NodeId, Boolean> connections() {
+        return handle.coreLoop().replicas().connections();
     }
 
     // ---- requests of this host ----
@@ -64,7 +84,7 @@ final class ReplicaAdmin {
 
     void awaitVoter(NodeId node, Waiter<Configuration> waiter) {
         coordinator.awaitVoter(node, waiter);
-        replica.failIfHalted();
+        handle.turn().schedule(); // fails the waiter if the replica has halted
     }
 
     /** Returns the possible targets for leader balancing. */
@@ -73,37 +93,35 @@ final class ReplicaAdmin {
     }
 
     void transfer(@Nullable NodeId target, long untilNanos, Waiter<NodeId> waiter) {
-        Fault fault = replica.reportedFault();
+        Fault fault = announced.fault();
         if (fault == null) {
             coordinator.transfer(target, untilNanos, waiter);
         } else {
-            waiter.fail(Replica.halted(fault));
+            waiter.fail(Rejections.halted(fault));
         }
     }
 
     void change(MembershipChange change, long untilNanos, Waiter<Configuration> waiter) {
-        coordinator.change(handle.nextId(), change, untilNanos, waiter, replica.reportedFault());
+        coordinator.change(handle.nextId(), change, untilNanos, waiter, announced.fault());
     }
 
     /** Obtains the leader's count of the other members that have persisted the index. */
     void copies(long index, long untilNanos, Waiter<Integer> waiter) {
-        if (replica.leads()) {
+        if (announced.leads()) {
             waiter.succeed(countCopies(index));
             return;
         }
         long id = handle.nextId();
-        ReplicaId leader = replica.leader();
-        if (leader == null || !replica.send(leader, new CountCopies(id, index))) {
+        ReplicaId leader = announced.leader();
+        if (leader == null || !sender.sendSoon(leader, new CountCopies(id, index))) {
             waiter.fail(
                     NoLeaderCause.explain(
                             CopyCountRequests.noResponse(),
-                            NoLeaderCause.of(core, handle.view(), replica.connections())));
+                            NoLeaderCause.of(core, handle.view(), connections())));
             return;
         }
-        handle.turn().schedule(); // so that the network is flushed
         copyCounts().add(id, waiter);
-        long expiryNanos =
-                handle.clock().nanoTime() + replica.options().electionTimeout().toNanos();
+        long expiryNanos = handle.clock().nanoTime() + driver.options().electionTimeout().toNanos();
         EventLoop.Cancellation unused =
                 handle.coreLoop()
                         .at(Math.min(expiryNanos, untilNanos), () -> copyCounts().expire(id));
@@ -113,7 +131,8 @@ final class ReplicaAdmin {
     private int countCopies(long index) {
         core.suspendDeferral(); // the caller may be waiting for every follower
         handle.turn().schedule();
-        return CopyCountRequests.count(replica.peers(), handle.view().configuration(), index);
+        return CopyCountRequests.count(
+                core.peers(handle.clock().nanoTime()), handle.view().configuration(), index);
     }
 
     private CopyCountRequests copyCounts() {
@@ -136,7 +155,7 @@ final class ReplicaAdmin {
     void onCountCopies(ReplicaId from, CountCopies count) {
         ReplyCompletion reply = replies.to(from, count.id());
         // A probe precedes a change, to which a closing leader may never respond.
-        if (replica.leads()
+        if (announced.leads()
                 && !(LeaderProbe.isProbe(count.id()) && handle.lifecycle().isClosing())) {
             reply.done(count.index(), ReplyFields.encodeCopyCount(countCopies(count.index())));
         } else {

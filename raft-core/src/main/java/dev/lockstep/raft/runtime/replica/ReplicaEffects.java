@@ -2,67 +2,78 @@ package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
-import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.log.FaultRecorder;
 import dev.lockstep.raft.runtime.monitor.ReplicaMeter;
 import dev.lockstep.raft.runtime.monitor.StatusPublisher;
+import dev.lockstep.raft.runtime.snapshot.ReplicaSnapshots;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs a core's effects in order, and tracks the role and leader that they announce. Confined to
- * the core loop.
- */
+/** Runs a core's effects in order, each by the part that it concerns. Confined to the core loop. */
 final class ReplicaEffects implements Effect.Runner {
-    private final Replica replica;
+    private final CoreDriver driver;
     private final RaftCore core;
     private final GroupHandle handle;
     private final ReplicaRequests requests;
     private final ReplicaMessages messages;
     private final ReplicaWrites writes;
+    private final ApplyTracker applyTracker;
+    private final Applier applier;
+    private final EntryLoader loader;
+    private final ReplicaSnapshots snapshots;
+    private final ReplicaAdmin admin;
+    private final LeaderDuties duties;
     private final StatusPublisher publisher;
     private final @Nullable ReplicaMeter meter;
-    private Role role = Role.FOLLOWER;
-    private @Nullable ReplicaId leader;
-    private @Nullable Fault reportedFault;
 
     /** When the current drain started. */
     private long drainNanos;
 
     ReplicaEffects(
-            Replica replica,
-            RaftCore core,
+            CoreDriver driver,
             GroupHandle handle,
             ReplicaRequests requests,
             ReplicaMessages messages,
             ReplicaWrites writes,
+            ApplyTracker applyTracker,
+            Applier applier,
+            EntryLoader loader,
+            ReplicaSnapshots snapshots,
+            ReplicaAdmin admin,
+            LeaderDuties duties,
             StatusPublisher publisher,
             @Nullable ReplicaMeter meter) {
-        this.replica = replica;
-        this.core = core;
+        this.core = driver.core();
+        this.driver = driver;
         this.handle = handle;
         this.requests = requests;
         this.messages = messages;
         this.writes = writes;
+        this.applyTracker = applyTracker;
+        this.applier = applier;
+        this.loader = loader;
+        this.snapshots = snapshots;
+        this.admin = admin;
+        this.duties = duties;
         this.publisher = publisher;
         this.meter = meter;
     }
 
-    Role role() {
-        return role;
-    }
-
-    /** Returns the leader, or null if none is known. */
-    @Nullable ReplicaId leader() {
-        return leader;
-    }
-
-    void startDrain(long nowNanos) {
+    /** Runs the effects of all events since the last call. A failure halts the replica. */
+    void run(long nowNanos) {
         drainNanos = nowNanos;
+        try {
+            core.drainEffects(this);
+        } catch (Throwable e) {
+            driver.haltOnBug(e);
+            core.drainEffects(this); // only the effects of halting remain
+        }
     }
 
     @Override
@@ -79,33 +90,12 @@ final class ReplicaEffects implements Effect.Runner {
 
     @Override
     public void apply(Effect.Apply effect) {
-        replica.apply(effect.entries());
+        applyTracker.submit(effect.entries(), applier);
     }
 
     @Override
     public void load(Effect.Load effect) {
-        replica.loader().load(effect);
-    }
-
-    @Override
-    public void admitted(Effect.Admitted effect) {
-        if (meter != null) {
-            for (int i = 0; i < effect.count(); i++) {
-                LogPosition at = new LogPosition(effect.at().term(), effect.at().index() + i);
-                meter.admitted(at, drainNanos);
-            }
-        }
-        requests.admitted(effect);
-    }
-
-    @Override
-    public void refused(Effect.Refused effect) {
-        requests.refused(effect);
-    }
-
-    @Override
-    public void forward(Effect.Forward effect) {
-        requests.forward(effect);
+        loader.load(effect);
     }
 
     @Override
@@ -120,22 +110,25 @@ final class ReplicaEffects implements Effect.Runner {
 
     @Override
     public void transferAborted(Effect.TransferAborted effect) {
-        replica.admin().transferAborted(effect);
+        admin.transferAborted(effect);
     }
 
     @Override
     public void snapshots(Effect.Snapshots effect) {
-        replica.runSnapshotTask(effect.work());
+        if (effect.work() instanceof SnapshotTask.Restore restore) {
+            applyTracker.submitSnapshot(restore.meta().position().index());
+        }
+        effect.work().runOn(snapshots);
     }
 
     @Override
     public void changeDone(Effect.ChangeDone effect) {
-        replica.admin().changeDone(effect);
+        admin.changeDone(effect);
     }
 
     @Override
     public void changeRefused(Effect.ChangeRefused effect) {
-        replica.admin().changeRefused(effect);
+        admin.changeRefused(effect);
     }
 
     @Override
@@ -143,8 +136,7 @@ final class ReplicaEffects implements Effect.Runner {
         Configuration now =
                 new Configuration(effect.index(), effect.membership(), effect.committed());
         publisher.configurationChanged(now);
-        replica.admin().configurationChanged(now);
-
+        admin.configurationChanged(now);
         handle.events().membershipChanged(now.membership().contains(core.self()));
     }
 
@@ -160,30 +152,32 @@ final class ReplicaEffects implements Effect.Runner {
 
     @Override
     public void roleChanged(Effect.RoleChanged effect) {
-        if (role == Role.LEADER && effect.role() != Role.LEADER) {
+        Role role = effect.role();
+        ReplicaId leader = effect.leader();
+        if (driver.announced().leads() && role != Role.LEADER) {
             requests.leadershipLost();
-            replica.admin().leadershipLost();
+            admin.leadershipLost();
         }
         if (meter != null) {
             meter.roleChanged();
         }
-        role = effect.role();
-        replica.expireSessions(role == Role.LEADER);
-        replica.scheduleCommands(role == Role.LEADER, effect.term());
-        leader = effect.leader();
+        driver.announced().changed(role, effect.term(), leader);
+        driver.tickDue(true);
+        duties.roleChanged(role == Role.LEADER, effect.term());
         requests.leaderChanged(leader, effect.term());
         publisher.roleChanged(role, effect.term(), leader);
         if (leader != null) {
             handle.catchUp().leaderKnown();
         }
-        replica.admin().leaderChanged(role, leader);
+        admin.leaderChanged(role, leader);
     }
 
     @Override
     public void halt(Effect.Halt effect) {
         Fault fault = effect.fault();
-        role = Role.HALTED;
-        leader = null;
+        driver.announced().changed(Role.HALTED, core.term(), null);
+        driver.tickDue(true);
+        duties.roleChanged(false, core.term());
         if (FaultRecorder.isDurable(fault, core)) {
             handle.view().roleChanged(Role.FOLLOWER, core.term(), null); // until the report
             CompletableFuture<Void> unusedReport =
@@ -196,15 +190,9 @@ final class ReplicaEffects implements Effect.Runner {
         }
     }
 
-    /** Returns the fault that halted the replica, or null until it may be reported. */
-    @Nullable Fault reportedFault() {
-        return reportedFault;
-    }
-
+    /** The requests fail at the end of the turn, so a client finds the fault in the status. */
     private void report(Fault fault) {
-        reportedFault = fault;
-        // Publish first, so that a client whose request fails finds the fault in the status.
+        driver.announced().reported(fault);
         publisher.halted(fault, core.term());
-        replica.failRequests(fault);
     }
 }

@@ -3,7 +3,6 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
-import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.CountCopies;
@@ -18,16 +17,10 @@ import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.RequestChange;
 import dev.lockstep.raft.message.RequestLogTime;
 import dev.lockstep.raft.message.SnapshotChunk;
-import dev.lockstep.raft.model.Configuration;
-import dev.lockstep.raft.model.NodeId;
-import dev.lockstep.raft.model.PeerProgress;
 import dev.lockstep.raft.model.ReplicaId;
-import dev.lockstep.raft.model.SnapshotTransfer;
 import dev.lockstep.raft.runtime.logging.Loggers;
-import dev.lockstep.raft.runtime.monitor.PeerDelays;
 import dev.lockstep.raft.runtime.monitor.ReplicaMeter;
 import dev.lockstep.raft.runtime.snapshot.ReplicaSnapshots;
-import dev.lockstep.raft.runtime.snapshot.Uploads;
 import dev.lockstep.raft.runtime.time.LogClockSync;
 import dev.lockstep.raft.spi.Envelope;
 import java.util.ArrayList;
@@ -39,10 +32,14 @@ import org.slf4j.Logger;
 final class ReplicaMessages {
     private static final Logger LOG = Loggers.of(ReplicaMessages.class);
 
-    private final Replica replica;
+    private final CoreDriver driver;
     private final RaftCore core;
+    private final GroupHandle handle;
     private final CoreLoop loop;
+    private final ReplicaSender sender;
     private final ReplicaRequests requests;
+    private final ReplicaAdmin admin;
+    private final EntryLoader loader;
     private final ReplicaSnapshots snapshots;
     private final LogClockSync logTime;
     private final AppendThrottle throttle;
@@ -51,26 +48,29 @@ final class ReplicaMessages {
     /** Appends that the transport has rejected since the last drain, or null if none. */
     private @Nullable List<Event.Unsent> unsent;
 
-    /** Allocated on use, to keep idle groups small. */
-    private @Nullable Uploads uploads;
-
     // The number of heartbeats that wait for the group's turn, and the latest of them.
     private int queuedHeartbeats;
     private long newestTerm;
     private long newestRound;
 
     ReplicaMessages(
-            Replica replica,
-            RaftCore core,
-            CoreLoop loop,
+            CoreDriver driver,
+            GroupHandle handle,
+            ReplicaSender sender,
             ReplicaRequests requests,
+            ReplicaAdmin admin,
+            EntryLoader loader,
             ReplicaSnapshots snapshots,
             LogClockSync logTime,
             AppendThrottle throttle,
             @Nullable ReplicaMeter meter) {
-        this.replica = replica;
-        this.core = core;
-        this.loop = loop;
+        this.driver = driver;
+        this.core = driver.core();
+        this.handle = handle;
+        this.loop = handle.coreLoop();
+        this.sender = sender;
+        this.admin = admin;
+        this.loader = loader;
         this.requests = requests;
         this.snapshots = snapshots;
         this.logTime = logTime;
@@ -98,33 +98,52 @@ final class ReplicaMessages {
                 && newestRound >= heartbeat.round();
     }
 
-    void receive(ReplicaId from, Message message) {
+    /** Handles a message or a run. Forwarded proposals are one batch for the core. */
+    void receive(List<Envelope> run) {
+        Envelope first = run.get(0);
+        if (!(first.message() instanceof ForwardProposal)) {
+            for (int i = 0; i < run.size(); i++) {
+                receive(first.from(), run.get(i).message());
+            }
+            return;
+        }
+        driver.quiescence().applyPendingSuspicion();
+        driver.step(new Event.Received(first.from(), first.message()));
+        try {
+            for (Envelope each : run) {
+                requests.onForward(each.from(), (ForwardProposal) each.message());
+            }
+        } catch (Throwable e) {
+            driver.haltOnBug(e);
+        }
+    }
+
+    private void receive(ReplicaId from, Message message) {
         if (message instanceof Heartbeat heartbeat && isSuperseded(heartbeat)) {
             return;
         }
-        replica.quiescence().applyPendingSuspicion();
-        if (message instanceof ForwardProposal forward) {
-            if (!requests.intercept(from, forward)) {
-                deliver(from, message);
+        driver.quiescence().applyPendingSuspicion();
+        if (message instanceof ProposalReply reply) {
+            if (requests.awaits(reply) || !admin.onReply(from, reply)) {
+                requests.onReply(from, reply);
             }
-        } else if (message instanceof ProposalReply reply) {
-            requests.onReply(from, reply);
         } else if (message instanceof RequestChange request) {
-            replica.admin().onRequestChange(from, request);
+            admin.onRequestChange(from, request);
         } else if (message instanceof CountCopies count) {
-            replica.admin().onCountCopies(from, count);
+            admin.onCountCopies(from, count);
         } else if (message instanceof RequestLogTime request) {
-            if (!replica.isStopped()) {
+            if (!driver.isStopped()) {
                 logTime.onRequest(from, request);
             }
         } else if (message instanceof LogTimeReply reply) {
             long now = loop.clock().nanoTime();
-            delays().responded(from.node(), reply.sentNanos(), now, timeoutNanos());
+            long timeoutNanos = driver.options().electionTimeout().toNanos();
+            loop.replicas().delays().responded(from.node(), reply.sentNanos(), now, timeoutNanos);
             logTime.onReply(from, reply);
         } else if (message instanceof AppendEntries append && throttle.drops(from, append)) {
-            replica.turn().schedule();
-        } else if (message instanceof EntryCopy copy && !replica.loader().isCopy(copy.entry())) {
-            replica.log()
+            handle.turn().schedule();
+        } else if (message instanceof EntryCopy copy && !loader.isCopy(copy.entry())) {
+            handle.log()
                     .warn(
                             LOG,
                             "{} sent {} a copy of entry {} of group {} that does not "
@@ -132,7 +151,7 @@ final class ReplicaMessages {
                             from,
                             core.self(),
                             copy.entry().position(),
-                            replica.handle().group());
+                            handle.group());
         } else {
             deliver(from, message);
         }
@@ -148,48 +167,18 @@ final class ReplicaMessages {
         } else if (message instanceof CompressedChunk chunk) {
             snapshots.inflater().received(from, chunk);
         } else {
-            replica.step(new Event.Received(from, message));
+            driver.step(new Event.Received(from, message));
         }
         if (message instanceof FoundingState state) {
-            replica.admin().onFoundingState(from.node(), state);
+            admin.onFoundingState(from.node(), state);
         }
     }
 
     // ---- sending ----
 
-    /** Probes the peers that are due. The response to a request for log time echoes its clock. */
-    void probePeers(long now) {
-        if (!loop.replicas().areMany() || replica.isStopped() || core.isQuiescent()) {
-            return;
-        }
-        Configuration configuration = replica.handle().view().configuration();
-        if (configuration == null) {
-            core.foundingState().initialNodes().forEach(node -> probe(node, now));
-        } else {
-            List<ReplicaId> voters = configuration.membership().voters();
-            for (int i = 0; i < voters.size(); i++) {
-                probe(voters.get(i).node(), now);
-            }
-        }
-    }
-
-    private void probe(NodeId node, long now) {
-        if (!node.equals(core.self().node()) && delays().startProbe(node, now, timeoutNanos())) {
-            sendSoon(Outbox.anyOn(node), new RequestLogTime(now));
-        }
-    }
-
-    private PeerDelays delays() {
-        return loop.replicas().delays();
-    }
-
-    private long timeoutNanos() {
-        return replica.options().electionTimeout().toNanos();
-    }
-
     /** Sends messages that waited for a sync, unless the replica has stopped. */
     void sendDurable(List<Effect.Send> released) {
-        if (replica.isStopped()) {
+        if (driver.isStopped()) {
             return;
         }
         for (int i = 0; i < released.size(); i++) {
@@ -200,58 +189,20 @@ final class ReplicaMessages {
     void send(Effect.Send effect) {
         if (effect.message() instanceof FetchSnapshot request) {
             if (snapshots.download().mayRequest(effect.to().node())) {
-                send(
+                sender.send(
                         effect.to(),
-                        replica.options().snapshotCompression()
+                        driver.options().snapshotCompression()
                                 ? snapshots.inflater().acceptCompressed(request)
                                 : request);
             }
             return;
         }
         logTime.beforeSending(effect.to(), effect.message());
-        if (!send(effect.to(), effect.message())
+        if (!sender.send(effect.to(), effect.message())
                 && effect.message() instanceof AppendEntries append) {
             unsent = unsent == null ? new ArrayList<>() : unsent;
             unsent.add(new Event.Unsent(effect.to(), append));
         }
-    }
-
-    boolean send(ReplicaId to, Message message) {
-        boolean sent = loop.send(to.node(), new Envelope(replica.key(), core.self(), message));
-        if (sent && meter != null) {
-            meter.sent(to, message);
-        }
-        return sent;
-    }
-
-    boolean sendSoon(ReplicaId to, Message message) {
-        replica.turn().schedule(); // so that the network is flushed
-        return send(to, message);
-    }
-
-    void sendChunk(ReplicaId to, SnapshotChunk chunk, Message encoded) {
-        if (!replica.isStopped()) {
-            if (uploads == null) {
-                uploads = new Uploads(core.self().node(), replica.options().electionTimeout());
-            }
-            if (send(to, encoded)) {
-                uploads.sent(to.node(), chunk, loop.clock().nanoTime());
-            }
-            replica.turn().schedule(); // so that the network is flushed
-        }
-    }
-
-    /** Returns the snapshots that this replica is sending or receiving. */
-    List<SnapshotTransfer> snapshotTransfers(List<PeerProgress> peers) {
-        List<SnapshotTransfer> transfers = new ArrayList<>();
-        if (uploads != null) {
-            transfers.addAll(uploads.active(peers, loop.clock().nanoTime()));
-        }
-        SnapshotTransfer download = core.snapshotDownload();
-        if (download != null) {
-            transfers.add(download);
-        }
-        return transfers;
     }
 
     /** Has the core resend rejected appends, and asks for dropped ones if they fit now. */
@@ -259,10 +210,10 @@ final class ReplicaMessages {
         List<Event.Unsent> rejected = unsent;
         if (rejected != null) {
             unsent = null;
-            rejected.forEach(replica::step);
+            rejected.forEach(driver::step);
         }
         if (throttle.isWaiting()) {
-            throttle.resume(replica::step);
+            throttle.resume(driver::step);
         }
     }
 

@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.monitor.StatusPublisher;
@@ -12,10 +13,12 @@ import org.jspecify.annotations.Nullable;
  * events when it wakes. Confined to the core loop unless noted.
  */
 public final class ReplicaQuiescence {
-    private final Replica replica;
+    private final GroupId group;
+    private final CoreDriver driver;
     private final RaftCore core;
     private final CoreLoop loop;
     private final StatusPublisher publisher;
+    private final Connections connections;
 
     private boolean quiescent;
 
@@ -25,15 +28,27 @@ public final class ReplicaQuiescence {
     /** The connection event counter when the replica became quiescent. */
     private int connectionVersion;
 
-    ReplicaQuiescence(Replica replica, RaftCore core, CoreLoop loop, StatusPublisher publisher) {
-        this.replica = replica;
-        this.core = core;
+    /** Receives the connection events that reach a replica, at once or when it wakes. */
+    interface Connections {
+        void changed(NodeId peer, boolean connected);
+    }
+
+    ReplicaQuiescence(
+            GroupId group,
+            CoreDriver driver,
+            CoreLoop loop,
+            StatusPublisher publisher,
+            Connections connections) {
+        this.group = group;
+        this.driver = driver;
+        this.core = driver.core();
         this.loop = loop;
+        this.connections = connections;
         this.publisher = publisher;
     }
 
     long key() {
-        return replica.key();
+        return group.key();
     }
 
     /** Checks after each step whether the core has entered or left quiescence. */
@@ -77,7 +92,7 @@ public final class ReplicaQuiescence {
 
     private void replayConnections() {
         if (connectionVersion != loop.replicas().connectionVersion()) {
-            loop.replicas().connections().forEach(replica::connection);
+            loop.replicas().connections().forEach(connections::changed);
         }
     }
 
@@ -92,13 +107,13 @@ public final class ReplicaQuiescence {
 
     /** Reports that the leader's host is suspected. Thread-safe. */
     void suspects(NodeId leaderHost) {
-        replica.turn().post(() -> replica.step(new Event.Suspected(leaderHost)));
+        driver.post(new Event.Suspected(leaderHost));
     }
 
     /** Reports a suspected leader, if the replica is still in the given term. */
     public void suspects(NodeId leaderHost, long term) {
         if (core.term() == term) {
-            replica.step(new Event.Suspected(leaderHost));
+            driver.step(new Event.Suspected(leaderHost));
         }
     }
 
@@ -108,7 +123,7 @@ public final class ReplicaQuiescence {
      */
     void applyPendingSuspicion() {
         if (registration != null && loop.failureDetector().isSuspected(registration.leader())) {
-            replica.step(new Event.Suspected(registration.leader()));
+            driver.step(new Event.Suspected(registration.leader()));
         }
     }
 
@@ -137,9 +152,9 @@ public final class ReplicaQuiescence {
         } else if (quiescent && !connected) {
             loop.replicas()
                     .connections()
-                    .forEach(replica::connection); // includes the events that it missed
+                    .forEach(connections::changed); // includes the events that it missed
         } else {
-            replica.connection(peer, connected);
+            connections.changed(peer, connected);
         }
     }
 }

@@ -5,6 +5,7 @@ import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Lease;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.ProposalReply;
+import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
@@ -12,15 +13,23 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.admin.Waiter;
+import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.apply.ProposalGate;
+import dev.lockstep.raft.runtime.apply.ProposalMemory;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.loop.MessageSender;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
+import dev.lockstep.raft.runtime.request.AppendedProposals;
+import dev.lockstep.raft.runtime.request.Completion;
+import dev.lockstep.raft.runtime.request.Forwarder;
 import dev.lockstep.raft.runtime.request.LeaseCheck;
 import dev.lockstep.raft.runtime.request.PendingCall;
 import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.runtime.request.Proposal;
+import dev.lockstep.raft.runtime.request.ProposalCall;
 import dev.lockstep.raft.runtime.request.Proposals;
 import dev.lockstep.raft.runtime.request.Reads;
+import dev.lockstep.raft.runtime.request.Rejections;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyFields;
 import dev.lockstep.raft.runtime.request.ReplyGrace;
@@ -41,10 +50,16 @@ final class ReplicaRequests {
     /** The most read index requests that stay outstanding for one read. */
     private static final int MAX_REQUESTS_PER_READ = 8;
 
-    private final Replica replica;
+    private final CoreDriver driver;
     private final RaftCore core;
+    private final AnnouncedRole announced;
     private final GroupHandle handle;
+    private final ReplicaAdmin admin;
+    private final Applier applier;
     private final Proposals proposals;
+    private final AppendedProposals appended;
+    private final Rejections rejections;
+    private final Forwarder forwarder;
     private final ProposalGate gate;
     private final ReplySender replies;
 
@@ -67,27 +82,58 @@ final class ReplicaRequests {
     private boolean watchingWait;
 
     ReplicaRequests(
-            Replica replica,
-            RaftCore core,
+            CoreDriver driver,
             GroupHandle handle,
+            ReplicaAdmin admin,
+            Applier applier,
             Proposals proposals,
-            ProposalGate gate,
+            AppendedProposals appended,
+            ProposalMemory memory,
+            MessageSender network,
             ReplySender replies) {
-        this.replica = replica;
-        this.core = core;
+        this.driver = driver;
+        this.core = driver.core();
+        this.announced = driver.announced();
         this.handle = handle;
+        this.admin = admin;
+        this.applier = applier;
         this.proposals = proposals;
-        this.gate = gate;
+        this.appended = appended;
+        this.rejections = new Rejections(handle.admission()::retryHint);
+        this.forwarder = new Forwarder(proposals, rejections, network);
+        this.gate =
+                new ProposalGate(
+                        core,
+                        handle.validator(),
+                        memory,
+                        driver.options(),
+                        handle.applyQueue().load(),
+                        proposals,
+                        appended,
+                        forwarder,
+                        rejections,
+                        handle.admission()::queueFull);
         this.replies = replies;
     }
 
     // ---- requests of this host ----
 
+    /** Queues a proposal for this turn's batch. */
     void propose(Proposal proposal) {
         hasProposals = true;
         proposals.add(proposal);
-        replica.failIfHalted();
-        handle.turn().schedule();
+    }
+
+    /** Proposes an entry that no client waits for, regardless of the limits on admission. */
+    void proposeAsLeader(EntryKind kind, Payload payload) {
+        if (!driver.isClosed()) {
+            Completion unobserved = new ProposalCall<>(handle, (index, result) -> result, null);
+            Proposal proposal =
+                    new Proposal(
+                            handle.nextId(), kind, payload, unobserved, handle.deadlineNanos());
+            handle.admission().accept(proposal.weightBytes());
+            propose(proposal);
+        }
     }
 
     void read(PendingRead<?> read, ReadLevel level) {
@@ -121,37 +167,36 @@ final class ReplicaRequests {
         // A halted replica still serves local reads, unless its state may have diverged.
         if (level instanceof ReadLevel.Local && !core.isDistrusted()) {
             reads().running(read);
-            replica.query(List.of(read));
+            applier.query(List.of(read));
         } else {
             reads().add(read, level);
             if (read.query() == null) {
                 warnIfStillWaiting();
             }
-            replica.failIfHalted();
         }
         handle.turn().schedule(); // so that its deadline is scheduled
     }
 
     void awaitLeader(Waiter<NodeId> waiter) {
-        ReplicaId leader = replica.leader();
+        ReplicaId leader = announced.leader();
         if (leader == null) {
-            replica.admin().awaitLeader(waiter);
+            admin.awaitLeader(waiter);
             warnIfStillWaiting();
         } else {
             waiter.succeed(leader.node());
         }
-        replica.failIfHalted();
+        handle.turn().schedule(); // fails the waiter if the replica has halted
     }
 
     /** Logs the cause for calls that have no deadline, and so no exception to carry it. */
     private void warnIfStillWaiting() {
-        if (!watchingWait && replica.leader() == null) {
+        if (!watchingWait && announced.leader() == null) {
             watchingWait = true;
             // The timer must not keep a closed replica and its state machine reachable.
             GroupLifecycle lifecycle = handle.lifecycle();
             handle.coreLoop()
                     .after(
-                            replica.options().proposalTimeout().toNanos(),
+                            driver.options().proposalTimeout().toNanos(),
                             () ->
                                     lifecycle.submit(
                                             false,
@@ -164,7 +209,7 @@ final class ReplicaRequests {
         watchingWait = false;
         String cause = handle.view().noLeaderCause();
         if (cause != null) {
-            replica.log().warn(LOG, "{} is waiting for a leader: {}", handle.group(), cause);
+            handle.log().warn(LOG, "{} is waiting for a leader: {}", handle.group(), cause);
         }
     }
 
@@ -177,84 +222,40 @@ final class ReplicaRequests {
 
     // ---- messages from peers ----
 
-    /** Returns whether a forwarded proposal was rejected or held, and must not reach the core. */
-    boolean intercept(ReplicaId from, ForwardProposal forward) {
+    /** Appends, holds or rejects a forwarded proposal. */
+    void onForward(ReplicaId from, ForwardProposal forward) {
         hasProposals = true;
         handle.lifecycle().proposalForwarded();
         if (forward.isUrgent()) {
             replies.markUrgent(from, forward.id());
         }
+        ReplyCompletion reply = replies.to(from, forward.id());
         if (handle.lifecycle().isClosing() || core.fault() != null) {
-            replies.to(from, forward.id()).notLeader(); // retry at the next leader
+            reply.notLeader(); // retry at the next leader
         } else if (!forward.isUrgent() && handle.admission().isCacheOverfull()) {
-            replies.to(from, forward.id()).notDone(proposals.overloaded());
-        } else if (gate.intercept(from, forward, replica.nowNanos())) {
-            handle.turn().schedule();
+            reply.notDone(rejections.overloaded());
         } else {
-            return false;
+            gate.receive(from, forward, reply, driver.nowNanos());
         }
-        return true;
+    }
+
+    /** Returns whether the reply is for the latest attempt of a forwarded proposal. */
+    boolean awaits(ProposalReply reply) {
+        return forwarder.awaitsReply(reply.id());
     }
 
     void onReply(ReplicaId from, ProposalReply reply) {
         hasProposals = true;
-        if (proposals.awaitsReply(reply.id()) || !replica.admin().onReply(from, reply)) {
-            long now = replica.nowNanos();
-            if (reply.outcome() == ProposalReply.Outcome.OVERLOADED) {
-                handle.admission().refusedByLeader(ReplyFields.retryHint(reply), now);
-            }
-            if (proposals.replied(from, reply, handle.callbacks().resultBatches(), now)) {
-                retryLater(); // or the proposal would bounce until a new leader is known
-            }
+        long now = driver.nowNanos();
+        if (reply.outcome() == ProposalReply.Outcome.OVERLOADED) {
+            handle.admission().refusedByLeader(ReplyFields.retryHint(reply), now);
         }
-        handle.turn().schedule();
+        if (forwarder.replied(from, reply, now)) {
+            retryLater(); // or the proposal would bounce until a new leader is known
+        }
     }
 
     // ---- effects of the core ----
-
-    void admitted(Effect.Admitted effect) {
-        ReplicaId origin = effect.ticket().origin();
-        if (origin == null) {
-            proposals.admitted(effect.at(), effect.count());
-        } else {
-            proposals.admittedFor(replies.to(origin, effect.ticket().id()), effect.at());
-        }
-    }
-
-    void refused(Effect.Refused effect) {
-        Effect.Refused.Reason reason = effect.reason();
-        ReplicaId origin = effect.ticket().origin();
-        if (origin == null) {
-            if (reason == Effect.Refused.Reason.NO_LEADER) {
-                retryLater(); // other rejections must not delay the next proposal
-            }
-            proposals.logShareUsed(core.isLogShareUsed());
-            proposals.refused(reason, handle.clock().nanoTime());
-        } else {
-            ReplyCompletion completion = replies.to(origin, effect.ticket().id());
-            switch (reason) {
-                case NO_LEADER -> completion.notLeader();
-                case OVERLOADED -> completion.notDone(proposals.overloaded());
-                case DISK_FULL -> completion.notDone(Proposals.diskFull());
-            }
-        }
-    }
-
-    void forward(Effect.Forward effect) {
-
-        long term = ((ForwardProposal) effect.message()).term();
-        long now = handle.clock().nanoTime();
-        boolean sent;
-        do {
-            sent =
-                    !proposals.wouldOvertake()
-                            && replica.send(effect.leader(), proposals.nextForward(term));
-            proposals.forwarded(effect.leader(), sent, now);
-        } while (sent && proposals.offerNextForward());
-        if (!sent) {
-            retryLater();
-        }
-    }
 
     void readReady(Effect.ReadReady effect) {
         Lease lease = effect.lease();
@@ -273,20 +274,19 @@ final class ReplicaRequests {
     }
 
     private void retryLater() {
-        retryNanos =
-                handle.clock().nanoTime() + replica.options().heartbeatInterval().toNanos() / 2;
+        retryNanos = handle.clock().nanoTime() + driver.options().heartbeatInterval().toNanos() / 2;
     }
 
     void leadershipLost() {
-        proposals.leadershipLost(core.commitIndex());
+        appended.leadershipLost(core.commitIndex());
     }
 
     void leaderChanged(@Nullable ReplicaId leader, long term) {
-        proposals.leaderChanged(leader, term, handle.clock().nanoTime());
-        proposals.awaitFormerLeader(
+        forwarder.leaderChanged(leader, term, handle.clock().nanoTime());
+        forwarder.awaitFormerLeader(
                 leader,
                 term,
-                node -> replica.connections().getOrDefault(node, false),
+                node -> admin.connections().getOrDefault(node, false),
                 handle.clock().nanoTime());
         if (reads != null) {
             reads.retry(Long.MAX_VALUE); // the former leader may never respond
@@ -312,21 +312,20 @@ final class ReplicaRequests {
             String cause = handle.view().noLeaderCause();
             reads().expire(now, (read, why) -> read.fail(NoLeaderCause.explain(why, cause)));
         }
-        if (hasReads && replica.leader() == null) {
+        if (hasReads && announced.leader() == null) {
             reads().dropAbandoned(now, electionTimeoutNanos() / 2);
         }
     }
 
     private void expireProposals(long now) {
-
-        long dueNanos = proposals.replyDeadlineNanos();
+        long dueNanos = forwarder.replyDeadlineNanos();
         if (dueNanos <= now) {
             if (replyGrace == null) {
                 replyGrace = new ReplyGrace(electionTimeoutNanos());
             }
-            replyGrace.update(core.leader(), replica.slowLinks(now), dueNanos, now);
+            replyGrace.update(core.leader(), driver.slowLinks(now), dueNanos, now);
             if (replyDeadlineNanos() <= now) {
-                proposals.expireReplies(now);
+                forwarder.expireReplies(now);
             }
         }
         if (proposals.deadlineNanos() <= now) {
@@ -335,45 +334,62 @@ final class ReplicaRequests {
     }
 
     private long replyDeadlineNanos() {
-        long dueNanos = proposals.replyDeadlineNanos();
+        long dueNanos = forwarder.replyDeadlineNanos();
         return replyGrace == null ? dueNanos : replyGrace.extend(core.leader(), dueNanos);
     }
 
-    /** Returns whether a leader is known, and no backoff delays the next offer. */
-    boolean mayOffer(long now) {
-        return replica.leader() != null && now >= retryNanos;
+    /** Passes on the waiting requests, if a leader is known and no backoff delays them. */
+    void offer(long now) {
+        if (announced.leader() != null && now >= retryNanos) {
+            offerProposals(now);
+            offerReads(now);
+        }
     }
 
-    void offerProposals(long now) {
-        if (hasProposals) {
-            proposals.resume(now);
-            gate.offerUrgent();
-            if (now >= proposals.holdUntilNanos()) {
-                gate.offer(now);
+    private void offerProposals(long now) {
+        if (!hasProposals) {
+            return;
+        }
+        proposals.resume(now);
+        if (gate.hasProposals()) {
+            driver.startProposing();
+            // After a change of leader, the earlier attempts must be settled first.
+            if (announced.matches(core) && !gate.offer(now)) {
+                retryLater();
             }
         }
     }
 
-    void offerReads(long now) {
+    /** Records that an offer has thrown. The proposal that it had reached may be in the log. */
+    void offerFailed() {
+        proposals.exposeFirst();
+    }
+
+    private void offerReads(long now) {
         if (!hasReads) {
             return;
         }
         Reads reads = reads();
-        if (!replica.leads()) {
+        if (!announced.leads()) {
             long timeout = electionTimeoutNanos() / 2;
             reads.retry(now - timeout);
             reads.forget(now - MAX_REQUESTS_PER_READ * timeout);
         }
         if (reads.hasFresh()) {
-            reads.requestIndex(now, replica::step);
+            reads.requestIndex(now, driver::step);
         }
     }
 
     /** Queues the reads whose index has been submitted to the state machine. */
     void runReads(long submittedIndex) {
         if (hasReads) {
-            reads().run(submittedIndex, replica::query);
+            reads().run(submittedIndex, applier::query);
         }
+    }
+
+    /** Returns the index of the newest uncommitted proposal in this leader's log, or 0. */
+    long lastAppendedIndex() {
+        return hasProposals ? appended.lastIndex() : 0;
     }
 
     int unfinishedProposals() {
@@ -387,8 +403,9 @@ final class ReplicaRequests {
         }
         long deadline = Long.MAX_VALUE;
         if (hasProposals) {
+            gate.endTurn(now);
             deadline = proposalDeadlineNanos(now);
-            if (!replica.leads()
+            if (!announced.leads()
                     && deadline == Long.MAX_VALUE
                     && !gate.isHolding()
                     && proposals.unfinished() == 0
@@ -402,14 +419,13 @@ final class ReplicaRequests {
     }
 
     private long proposalDeadlineNanos(long now) {
-
         long deadline =
                 Math.min(proposals.deadlineNanos(), Math.max(replyDeadlineNanos(), now + 1));
         if (gate.isHolding()) {
             deadline = Math.min(deadline, Math.max(gate.deadlineNanos(), now + 1));
         } else if (proposals.isWaiting() && !gate.awaitsResults()) {
             deadline =
-                    Math.min(deadline, offerNanos(Math.max(proposals.holdUntilNanos(), now + 1)));
+                    Math.min(deadline, offerNanos(Math.max(forwarder.holdUntilNanos(), now + 1)));
         }
         if (proposals.hasUrgent()) {
             deadline = Math.min(deadline, offerNanos(now + 1));
@@ -426,13 +442,13 @@ final class ReplicaRequests {
         return reads.hasFresh() ? Math.min(deadline, offerNanos(now + 1)) : deadline;
     }
 
-    /** Returns the first time from the given one at which {@link #mayOffer} holds. */
+    /** Returns the first time from the given one at which {@link #offer} acts. */
     private long offerNanos(long earliestNanos) {
-        return replica.leader() == null ? Long.MAX_VALUE : Math.max(earliestNanos, retryNanos);
+        return announced.leader() == null ? Long.MAX_VALUE : Math.max(earliestNanos, retryNanos);
     }
 
     private long electionTimeoutNanos() {
-        return replica.options().electionTimeout().toNanos();
+        return driver.options().electionTimeout().toNanos();
     }
 
     // ---- status and shutdown ----
@@ -443,7 +459,7 @@ final class ReplicaRequests {
 
     /** Returns whether a held or appended proposal, or a reply to a connected peer, is pending. */
     boolean hasPendingResults() {
-        return gate.isHolding() || replies.hasPending() || proposals.hasAdmitted();
+        return gate.isHolding() || replies.hasPending() || appended.hasPending();
     }
 
     void changeOptions(RaftOptions next) {
@@ -459,6 +475,7 @@ final class ReplicaRequests {
     /** Fails all proposals, and the reads that are not on the apply queue. */
     void failWaiting(NotDone why) {
         gate.returnForwards();
+        appended.leadershipLost(-1);
         proposals.failAll(why);
         reads().failWaiting(read -> read.fail(why));
     }

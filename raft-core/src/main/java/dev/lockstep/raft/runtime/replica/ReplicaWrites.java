@@ -18,7 +18,8 @@ import java.util.List;
  */
 final class ReplicaWrites extends GroupCommitWriter.Lane {
     private final GroupId group;
-    private final Replica replica;
+    private final CoreDriver driver;
+    private final ReplicaMessages messages;
     private final RaftCore core;
     private final CoreLoop loop;
     private final GroupTurn turn;
@@ -27,12 +28,13 @@ final class ReplicaWrites extends GroupCommitWriter.Lane {
     /** Whether the core needs to learn of a completed sync immediately. */
     private boolean awaitsDisk = true;
 
-    ReplicaWrites(GroupId group, Replica replica, RaftCore core, CoreLoop loop, GroupTurn turn) {
-        super(loop);
+    ReplicaWrites(GroupId group, CoreDriver driver, ReplicaMessages messages, GroupTurn turn) {
+        super(turn.loop());
         this.group = group;
-        this.replica = replica;
-        this.core = core;
-        this.loop = loop;
+        this.driver = driver;
+        this.messages = messages;
+        this.core = driver.core();
+        this.loop = turn.loop();
         this.turn = turn;
         this.gate = new SyncGate(loop.shared().heldMessages());
     }
@@ -94,7 +96,7 @@ final class ReplicaWrites extends GroupCommitWriter.Lane {
                             sendHeld(number);
                         }
                         if (core.fault() == null) {
-                            replica.step(new Event.Persisted(token));
+                            driver.step(new Event.Persisted(token));
                         }
                     }
                 },
@@ -104,7 +106,7 @@ final class ReplicaWrites extends GroupCommitWriter.Lane {
     private void sendHeld(long write) {
         List<Effect.Send> released = gate.open(write);
         if (!released.isEmpty()) {
-            replica.sendDurable(released);
+            messages.sendDurable(released);
         }
     }
 
@@ -115,13 +117,13 @@ final class ReplicaWrites extends GroupCommitWriter.Lane {
 
     @Override
     public void invalid(Fault fault) {
-        turn.add(() -> replica.fail(fault));
+        turn.add(() -> driver.step(new Event.Failed(fault)));
     }
 
     /** Handles a write that was rejected by a full disk, together with all later writes. */
     private void unwritten(WrittenLog log) {
         acknowledgeRefusal();
         gate.clear();
-        replica.step(new Event.WriteRejected(log));
+        driver.step(new Event.WriteRejected(log));
     }
 }

@@ -62,8 +62,8 @@ public final class Replicas {
     }
 
     void add(Replica replica) {
-        byKey.put(replica.key(), replica);
-        loop.owners().put(replica.key(), replica.turn());
+        byKey.put(replica.handle().group().key(), replica);
+        loop.owners().put(replica.handle().group().key(), replica.handle().turn());
         if (space != LogRoom.ENOUGH) {
             replica.spaceChanged(space, diskFull);
         }
@@ -78,8 +78,8 @@ public final class Replicas {
     }
 
     void remove(Replica replica) {
-        byKey.remove(replica.key(), replica);
-        loop.owners().remove(replica.key(), replica.turn());
+        byKey.remove(replica.handle().group().key(), replica);
+        loop.owners().remove(replica.handle().group().key(), replica.handle().turn());
     }
 
     /**
@@ -91,7 +91,7 @@ public final class Replicas {
         space = now;
         diskFull = cause;
         for (Replica replica : byKey.values()) {
-            replica.turn().add(() -> replica.spaceChanged(now, cause));
+            replica.handle().turn().add(() -> replica.spaceChanged(now, cause));
         }
     }
 
@@ -113,7 +113,9 @@ public final class Replicas {
 
     /** Halts all replicas after a storage failure. */
     public void fail(Fault fault) {
-        byKey.values().forEach(each -> each.turn().add(() -> each.fail(fault)));
+        byKey.values()
+                .forEach(
+                        each -> each.handle().turn().add(() -> each.step(new Event.Failed(fault))));
     }
 
     /** Reports a connection event. Most quiescent replicas learn of it only when they wake. */
@@ -126,7 +128,9 @@ public final class Replicas {
         connectionVersion++;
         for (Replica replica : byKey.values()) {
             if (replica.quiescence().needsEvent(peer, connected)) {
-                replica.turn().add(() -> replica.quiescence().connectionChanged(peer, connected));
+                replica.handle()
+                        .turn()
+                        .add(() -> replica.quiescence().connectionChanged(peer, connected));
             }
         }
     }
@@ -139,7 +143,7 @@ public final class Replicas {
             boolean follows = leader != null && leader.node().equals(peer);
             if ((follows && !replica.core().isQuiescent())
                     || replica.core().isFullVoterWithWitnesses()) {
-                replica.turn().add(() -> replica.step(event));
+                replica.handle().turn().add(() -> replica.step(event));
             }
         }
     }

@@ -18,13 +18,14 @@ import dev.lockstep.raft.spi.MemoryUse;
 import dev.lockstep.raft.spi.ResultAccount;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,9 +51,6 @@ final class ReplySender {
 
     private static final Logger LOG = Loggers.of(ReplySender.class);
 
-    private static final AtomicReferenceFieldUpdater<ReplySender, Posted> POSTED =
-            AtomicReferenceFieldUpdater.newUpdater(ReplySender.class, Posted.class, "posted");
-
     private final CoreLoop loop;
     private final HostResults results;
     private final GroupTurn turn;
@@ -66,39 +64,12 @@ final class ReplySender {
     /** The urgent requests that await a reply, oldest first. Null until there has been one. */
     private @Nullable Set<Ticket> urgent;
 
-    /** The replies that wait for the core loop, newest first. Any thread adds to them. */
-    private volatile @Nullable Posted posted;
-
-    /** The latest requester. Requests come in runs from one replica, which share this. */
-    private @Nullable Requester latest;
+    /** The replies that wait for the core loop, or null. Guarded by this. */
+    private @Nullable List<Posted> posted;
 
     private boolean closed;
 
-    private final class Requester implements Consumer<Reply> {
-        final ReplicaId replica;
-        final ResultAccount account;
-
-        Requester(ReplicaId replica) {
-            this.replica = replica;
-            this.account = results.of(replica.node());
-        }
-
-        @Override
-        public void accept(Reply reply) {
-            post(new Posted(this, reply));
-        }
-    }
-
-    private static final class Posted {
-        final Requester to;
-        final Reply reply;
-        @Nullable Posted next;
-
-        Posted(Requester to, Reply reply) {
-            this.to = to;
-            this.reply = reply;
-        }
-
+    private record Posted(ReplicaId to, ResultAccount account, Reply reply) {
         boolean isLarge() {
             return reply.result().size() > ResultAccount.SMALL_BYTES;
         }
@@ -134,10 +105,9 @@ final class ReplySender {
      * Returns a completion, usable on any thread, that replies to the request with the given ID.
      */
     ReplyCompletion to(ReplicaId requester, long id) {
-        if (latest == null || !latest.replica.equals(requester)) {
-            latest = new Requester(requester);
-        }
-        return new ReplyCompletion(id, latest.account, latest);
+        ResultAccount account = results.of(requester.node());
+        return new ReplyCompletion(
+                id, account, reply -> post(new Posted(requester, account, reply)));
     }
 
     /** Lets the reply to a request pass the queued ones. */
@@ -153,36 +123,37 @@ final class ReplySender {
     /** Queues a reply. Only the first of a batch posts a task to the core loop. Thread-safe. */
     private void post(Posted added) {
         if (added.isLarge()) {
-            added.to.account.charge(added.reply.result().size());
+            added.account.charge(added.reply.result().size());
         }
-        Posted newest;
-        do {
-            newest = posted;
-            added.next = newest;
-        } while (!POSTED.compareAndSet(this, newest, added));
-        if (newest == null) {
+        if (startsBatch(added)) {
             turn.post(this::sendPosted);
         }
     }
 
-    private void sendPosted() {
-        Posted oldest = null;
-        for (Posted each = POSTED.getAndSet(this, null); each != null; ) {
-            Posted older = each.next;
-            each.next = oldest;
-            oldest = each;
-            each = older;
+    private synchronized boolean startsBatch(Posted added) {
+        if (posted == null) {
+            posted = new ArrayList<>();
         }
-        for (Posted each = oldest; each != null; each = each.next) {
+        posted.add(added);
+        return posted.size() == 1;
+    }
+
+    private synchronized List<Posted> takePosted() {
+        List<Posted> taken = Objects.requireNonNull(posted);
+        posted = null;
+        return taken;
+    }
+
+    private void sendPosted() {
+        for (Posted each : takePosted()) {
             try {
-                send(each.to.replica, each.reply);
+                send(each.to, each.reply);
             } catch (Throwable e) { // the other replies must still be sent
                 JvmErrors.rethrow(e);
-                Throwables.log(
-                        LOG, "Sending a reply to {} failed; this is a bug", each.to.replica, e);
+                Throwables.log(LOG, "Sending a reply to {} failed; this is a bug", each.to, e);
             } finally {
                 if (each.isLarge()) {
-                    each.to.account.release(each.reply.result().size());
+                    each.account.release(each.reply.result().size());
                 }
             }
         }

@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.apply.SessionMemory;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import java.util.function.Supplier;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /** Decides when the leader proposes a group's session quota. Confined to the apply thread. */
-public final class SessionQuota {
+final class SessionQuota {
     private static final Logger LOG = Loggers.of(SessionQuota.class);
 
     // A check is due after this time or this growth.
@@ -29,7 +30,7 @@ public final class SessionQuota {
     /** The pause before a proposal is repeated. */
     private static final long PAUSE_NANOS = 1_000_000_000;
 
-    private final Replica replica;
+    private final ReplicaRequests requests;
     private final GroupHandle handle;
     private final SessionMemory.Share share;
     private long nextCheckNanos = Long.MIN_VALUE;
@@ -39,34 +40,42 @@ public final class SessionQuota {
     private long proposedBytes;
     private long warnedBudgetBytes;
 
-    private SessionQuota(Replica replica, SessionMemory.Share share) {
-        this.replica = replica;
-        this.handle = replica.handle();
+    private SessionQuota(GroupHandle handle, ReplicaRequests requests, SessionMemory.Share share) {
+        this.requests = requests;
+        this.handle = handle;
         this.share = share;
     }
 
     /** Bounds a new replica's session results. Called before it receives any event. */
-    public static void install(Replica replica, SessionMemory memory) {
-        Trigger trigger = new Trigger(replica, memory);
-        replica.limitSessions(trigger.share, trigger::requestSnapshot);
-        replica.handle().view().sessionUse(trigger);
+    static void install(
+            CoreDriver driver,
+            GroupHandle handle,
+            ReplicaRequests requests,
+            Applier applier,
+            SessionMemory memory) {
+        Trigger trigger = new Trigger(handle, requests, memory);
+        applier.limitSessions(
+                trigger.share, () -> driver.post(new Event.Snapshots(new SnapshotEvent.Wanted())));
+        handle.view().sessionUse(trigger);
     }
 
     /** Creates the quota's state at the first check, which a group without sessions never has. */
     private static final class Trigger implements Runnable, Supplier<QuotaUse> {
-        private final Replica replica;
+        private final GroupHandle handle;
+        private final ReplicaRequests requests;
         private final SessionMemory.Share share;
         private @Nullable SessionQuota quota;
 
-        Trigger(Replica replica, SessionMemory memory) {
-            this.replica = replica;
+        Trigger(GroupHandle handle, ReplicaRequests requests, SessionMemory memory) {
+            this.handle = handle;
+            this.requests = requests;
             this.share = memory.newShare(this);
         }
 
         @Override
         public void run() {
             if (quota == null) {
-                quota = new SessionQuota(replica, share);
+                quota = new SessionQuota(handle, requests, share);
             }
             quota.check();
         }
@@ -74,10 +83,6 @@ public final class SessionQuota {
         @Override
         public QuotaUse get() {
             return share.use();
-        }
-
-        void requestSnapshot() {
-            replica.post(() -> replica.step(new Event.Snapshots(new SnapshotEvent.Wanted())));
         }
     }
 
@@ -106,7 +111,7 @@ public final class SessionQuota {
         if (!raises) {
             warnOfSmallestMember(members, wanted);
         }
-        replica.post(() -> propose(wanted, current == 0));
+        handle.turn().post(() -> propose(wanted, current == 0));
     }
 
     /** Warns once per budget, because the quota also falls when other groups hold more. */
@@ -115,7 +120,7 @@ public final class SessionQuota {
             return;
         }
         warnedBudgetBytes = members.memoryBytes();
-        replica.log()
+        handle.log()
                 .warn(
                         LOG,
                         "Member {} has a smaller memory budget ({} bytes) than others, which lowers the session "
@@ -129,11 +134,11 @@ public final class SessionQuota {
 
     /** Runs on the core loop. */
     private void propose(long bytes, boolean isFirst) {
-        if (!replica.leads()) {
+        if (handle.view().roleView().role() != Role.LEADER) {
             return;
         }
         if (isFirst) {
-            replica.log()
+            handle.log()
                     .info(
                             LOG,
                             "Limiting the session results of group {} to {} bytes. Its members cannot "
@@ -141,6 +146,6 @@ public final class SessionQuota {
                             handle.group(),
                             bytes);
         }
-        handle.proposeAsLeader(replica, EntryKind.SESSION_QUOTA, Payload.of(bytes));
+        requests.proposeAsLeader(EntryKind.SESSION_QUOTA, Payload.of(bytes));
     }
 }

@@ -22,7 +22,7 @@ final class ForwardedProposals {
     private final long timeoutNanos;
 
     /** The attempts that await a reply, by ID. */
-    private final Map<Long, Attempt> awaited = new LinkedHashMap<>();
+    private Map<Long, Attempt> awaited = new LinkedHashMap<>();
 
     /** Retried proposals, by the IDs of their earlier attempts. Null if there are none. */
     private @Nullable Map<Long, Proposal> earlier;
@@ -73,6 +73,10 @@ final class ForwardedProposals {
         this.timeoutNanos = timeout.toNanos();
     }
 
+    long timeoutNanos() {
+        return timeoutNanos;
+    }
+
     void add(ReplicaId leader, Proposal proposal, long nowNanos) {
         Attempt sent = new Attempt(leader, term, proposal);
         awaited.put(sent.id, sent);
@@ -99,6 +103,9 @@ final class ForwardedProposals {
             return null;
         }
         awaited.remove(id);
+        if (awaited.isEmpty()) {
+            awaited = new LinkedHashMap<>(); // frees the table of a burst
+        }
         return sent.proposal;
     }
 

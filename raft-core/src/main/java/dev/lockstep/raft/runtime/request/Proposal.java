@@ -10,11 +10,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A proposal in flight, and its node in the {@link ProposalList} list. Its mutable state is
- * confined to the core loop unless noted.
- */
-public class Proposal {
+/** A proposal in flight. Its mutable state is confined to the core loop unless noted. */
+public final class Proposal {
     private static final AtomicReferenceFieldUpdater<Proposal, PendingBytes> COUNTED_IN =
             AtomicReferenceFieldUpdater.newUpdater(Proposal.class, PendingBytes.class, "countedIn");
 
@@ -50,19 +47,21 @@ public class Proposal {
     /** Null if it belongs to no stream. */
     @Nullable Place place;
 
-    /** The first of the proposals that this replica appended together with the latest attempt. */
-    private LogPosition runStart = LogPosition.ZERO;
+    // Where this replica appended the latest attempt.
+    long appendedTerm;
+    long appendedIndex;
 
-    private int runOffset;
-
-    /** Whether it was kept from the core, and shares the rejection of an earlier proposal. */
-    boolean heldBack;
+    // The links of ProposalQueue.
+    @Nullable ProposalQueue queue;
+    @Nullable Proposal previous;
+    @Nullable Proposal next;
 
     // The links of ProposalStream.
     @Nullable Proposal predecessor;
     @Nullable Proposal successor;
     boolean unlinked;
 
+    // The links of ProposalList.
     @Nullable Proposal older;
     @Nullable Proposal newer;
 
@@ -161,22 +160,8 @@ public class Proposal {
         return kind != EntryKind.COMMAND;
     }
 
-    /** Records that this replica appended it {@code offset} entries after a position. */
-    void admitted(LogPosition first, int offset) {
-        runStart = first;
-        runOffset = offset;
-    }
-
-    long admittedTerm() {
-        return runStart.term();
-    }
-
-    long admittedIndex() {
-        return runStart.index() + runOffset;
-    }
-
-    LogPosition admittedAt() {
-        return new LogPosition(admittedTerm(), admittedIndex());
+    LogPosition appendedAt() {
+        return new LogPosition(appendedTerm, appendedIndex);
     }
 
     boolean isRelayed() {
@@ -205,14 +190,6 @@ public class Proposal {
         }
         Proposal earlier = ProposalStream.predecessor(this);
         return earlier == null ? 0 : earlier.sequence;
-    }
-
-    public long id() {
-        return id;
-    }
-
-    public boolean isFinished() {
-        return finished;
     }
 
     public int weightBytes() {

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.request;
 
 import dev.lockstep.raft.model.Payload;
+import java.util.ArrayDeque;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -10,9 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ResultBatch implements Runnable {
     private final ObjIntConsumer<Runnable> completionLoop;
-    private @Nullable Result first;
-    private @Nullable Result last;
-    private int size;
+    private final ArrayDeque<Result> results = new ArrayDeque<>();
 
     // The requests whose pending bytes are released together, because callers contend for the
     // count.
@@ -20,24 +19,8 @@ final class ResultBatch implements Runnable {
     private int requests;
     private long requestBytes;
 
-    private static final class Result {
-        final Completion completion;
-        final long index;
-        final Payload payload;
-        final @Nullable ResultReceiver charged;
-        @Nullable Result next;
-
-        Result(
-                Completion completion,
-                long index,
-                Payload payload,
-                @Nullable ResultReceiver charged) {
-            this.completion = completion;
-            this.index = index;
-            this.payload = payload;
-            this.charged = charged;
-        }
-    }
+    private record Result(
+            Completion completion, long index, Payload payload, @Nullable ResultReceiver charged) {}
 
     /** Creates a batch for a loop that takes a task and the number of results in it. */
     ResultBatch(ObjIntConsumer<Runnable> completionLoop, PendingBytes pendingBytes) {
@@ -47,17 +30,10 @@ final class ResultBatch implements Runnable {
 
     /** Adds a result, and charges it to the receiver, if any, until it is delivered. */
     void add(Proposal proposal, long index, Payload payload, @Nullable ResultReceiver receiver) {
-        Result result = new Result(proposal.completion, index, payload, receiver);
+        results.add(new Result(proposal.completion, index, payload, receiver));
         if (receiver != null) {
             receiver.account().charge(payload.size());
         }
-        if (last == null) {
-            first = result;
-        } else {
-            last.next = result;
-        }
-        last = result;
-        size++;
         if (proposal.takeCounter() != null) {
             requests++;
             requestBytes += proposal.weightBytes();
@@ -66,24 +42,22 @@ final class ResultBatch implements Runnable {
 
     /** Hands the batch to the completion loop. Nothing may be added afterwards. */
     void submit() {
-        last = null;
-        pendingBytes.remove(
-                requests, requestBytes); // first, or a callback's request could be rejected
-        completionLoop.accept(this, size);
+        // First, or a callback's request could be rejected.
+        pendingBytes.remove(requests, requestBytes);
+        completionLoop.accept(this, results.size());
     }
 
     @Override
     public void run() {
         try {
-            for (Result result = first; result != null; result = first) {
-                first = result.next;
+            for (Result result = results.poll(); result != null; result = results.poll()) {
                 if (result.charged != null) {
                     result.charged.account().release(result.payload.size());
                 }
                 result.completion.done(result.index, result.payload);
             }
         } finally {
-            if (first != null) { // a completion has thrown, which must not lose the others
+            if (!results.isEmpty()) { // a completion has thrown, which must not lose the others
                 completionLoop.accept(this, 1);
             }
         }

@@ -2,7 +2,7 @@ package dev.lockstep.raft.runtime.request;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.ProposalReply.Outcome;
 import dev.lockstep.raft.model.Entry;
@@ -18,25 +18,18 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.Test;
 
-class ProposalsTest {
+class ProposalsTest extends ProposalStages {
     private static final ReplicaId LEADER = replica("n2");
     private static final ReplicaId OTHER = replica("n3");
     private static final long REPLY_TIMEOUT = 40;
 
-    private final PendingBytes pendingBytes = new PendingBytes(new LongAdder());
-    private long lastAttempt = 1_000;
-    private final Proposals proposals =
-            new Proposals(
-                    Duration.ofMillis(25),
-                    Duration.ofNanos(REPLY_TIMEOUT),
-                    () -> Duration.ofMillis(50),
-                    pendingBytes,
-                    () -> ++lastAttempt);
     private final List<String> ends = new ArrayList<>();
-    private final List<Proposal> offered = new ArrayList<>();
+
+    ProposalsTest() {
+        super(REPLY_TIMEOUT);
+    }
 
     private static ReplicaId replica(String node) {
         return new ReplicaId(NodeId.of(node), new UUID(1, node.hashCode()));
@@ -72,10 +65,6 @@ class ProposalsTest {
         return proposal;
     }
 
-    private void offer() {
-        proposals.offerAll(offered::add);
-    }
-
     private static Entry command(long term, long index) {
         return new Entry(term, index, EntryKind.COMMAND, 0, Payload.EMPTY);
     }
@@ -88,90 +77,49 @@ class ProposalsTest {
         replied(from, new ProposalReply(5, id, outcome, 0, Payload.of("answer")), 0);
     }
 
-    /** Handles a reply in a turn of its own. */
-    private boolean replied(ReplicaId from, ProposalReply reply, long nowNanos) {
-        boolean retries = proposals.replied(from, reply, (task, count) -> task.run(), nowNanos);
-        proposals.deliverResults();
-        return retries;
-    }
-
     @Test
     void appliedProposalReleasesItsBytesImmediatelyAndOnlyOnce() {
         Proposal proposal = add(1, 100);
         proposal.applied(7, Payload.of("ok"));
         assertThat(pendingBytes.get()).isZero();
 
-        proposals.finished(new Proposal[] {proposal});
+        proposals.end(proposal);
         assertThat(pendingBytes.get()).isZero();
         assertThat(ends).containsExactly("1 done ok");
     }
 
     @Test
-    void proposalsAreOfferedInArrivalOrder() {
-        for (int id = 1; id <= 5; id++) {
+    void proposalsAreForwardedInArrivalOrderAlsoAfterTheTransportRejectsOne() {
+        for (int id = 1; id <= 3; id++) {
             add(id, 100);
         }
-        offer();
-        assertThat(offered).extracting(p -> p.id).containsExactly(1L, 2L, 3L, 4L, 5L);
+        forwardNext(LEADER, true, 0);
+        forwardNext(LEADER, false, 0);
+        forwardNext(LEADER, true, 0);
+        forwardNext(LEADER, true, 0);
+        assertThat(sent).extracting(ForwardProposal::position).containsExactly(1L, 2L, 3L);
+        assertThat(sent).extracting(ForwardProposal::term).containsOnly(5L);
         assertThat(proposals.isWaiting()).isFalse();
-    }
-
-    @Test
-    void onlyTheFirstOfARunOfForwardsPassesTheCore() {
-        for (int id = 1; id <= 3; id++) {
-            add(id, 100);
-        }
-        proposals.offerForForwarding(offered::add);
-        List<Long> sent = new ArrayList<>();
-        do {
-            sent.add(proposals.nextForward(5).position());
-            proposals.forwarded(LEADER, true, 0);
-        } while (proposals.offerNextForward());
-
-        assertThat(offered).extracting(p -> p.id).containsExactly(1L);
-        assertThat(sent).containsExactly(1L, 2L, 3L);
-    }
-
-    @Test
-    void runOfForwardsEndsAtAProposalThatWasNotSentAndKeepsItsOrder() {
-        for (int id = 1; id <= 3; id++) {
-            add(id, 100);
-        }
-        proposals.offerForForwarding(proposal -> {});
-        proposals.forwarded(LEADER, false, 0);
-        assertThat(proposals.offerNextForward()).isFalse();
-
-        offer();
-        assertThat(offered).extracting(p -> p.id).containsExactly(1L, 2L, 3L);
     }
 
     @Test
     void resultsOfOneTurnAreOneTaskThatPrecedesALaterFailure() {
         forward(100);
-        List<Integer> batches = new ArrayList<>();
         for (int id = 1; id <= 100; id++) {
             Outcome outcome = id < 100 ? Outcome.DONE : Outcome.UNKNOWN;
-            proposals.replied(
-                    LEADER,
-                    new ProposalReply(5, id, outcome, id, Payload.of("ok")),
-                    (task, count) -> {
-                        batches.add(count);
-                        task.run();
-                    },
-                    0);
+            forwarder.replied(LEADER, new ProposalReply(5, id, outcome, id, Payload.of("ok")), 0);
         }
-        assertThat(batches).containsExactly(99);
+        assertThat(resultBatches).containsExactly(99);
         assertThat(ends).hasSize(100).startsWith("1 done ok").endsWith("99 done ok", "100 unknown");
-        assertThat(proposals.forwardingCount()).isZero();
+        assertThat(forwarder.awaitedCount()).isZero();
     }
 
     private void forward(int count) {
         for (int id = 1; id <= count; id++) {
             add(id, 100);
-            offer();
-            proposals.forwarded(LEADER, true, 0);
+            forwardNext(LEADER, true, 0);
         }
-        offered.clear();
+        sent.clear();
     }
 
     private void applied(long id, long index) {
@@ -183,22 +131,22 @@ class ProposalsTest {
         forward(2);
         add(3, 100);
         reply(LEADER, 2, Outcome.NOT_LEADER);
-        assertThat(proposals.holdUntilNanos()).isEqualTo(REPLY_TIMEOUT / 2);
+        assertThat(forwarder.holdUntilNanos()).isEqualTo(REPLY_TIMEOUT / 2);
         reply(LEADER, 1, Outcome.NOT_LEADER);
-        assertThat(proposals.holdUntilNanos()).isNegative();
-        offer();
-        assertThat(offered)
-                .extracting(p -> p.payload().asString())
-                .containsExactly("p1", "p2", "p3");
+        assertThat(forwarder.holdUntilNanos()).isNegative();
+        while (proposals.isWaiting()) {
+            forwardNext(LEADER, true, 0);
+        }
+        assertThat(sent).extracting(p -> p.payload().asString()).containsExactly("p1", "p2", "p3");
     }
 
     @Test
     void onlyAConnectedFormerLeaderIsAwaited() {
         forward(1);
-        proposals.awaitFormerLeader(OTHER, 6, node -> false, 0);
-        assertThat(proposals.holdUntilNanos()).isNegative();
-        proposals.awaitFormerLeader(OTHER, 6, node -> true, 0);
-        assertThat(proposals.holdUntilNanos()).isEqualTo(REPLY_TIMEOUT / 4);
+        forwarder.awaitFormerLeader(OTHER, 6, node -> false, 0);
+        assertThat(forwarder.holdUntilNanos()).isNegative();
+        forwarder.awaitFormerLeader(OTHER, 6, node -> true, 0);
+        assertThat(forwarder.holdUntilNanos()).isEqualTo(REPLY_TIMEOUT / 4);
     }
 
     @Test
@@ -206,8 +154,8 @@ class ProposalsTest {
         forward(2);
         reply(LEADER, 1, Outcome.NOT_LEADER);
         applied(2, 7);
-        offer();
-        assertThat(offered).isEmpty();
+        proposals.startBatch();
+        assertThat(proposals.isWaiting()).isFalse();
         assertThat(ends).containsExactly("2 done ok", "1 not done NO_LEADER");
     }
 
@@ -222,37 +170,33 @@ class ProposalsTest {
     }
 
     @Test
-    void coreDecisionsAreMatchedToProposalsInOrder() {
+    void rejectedProposalLeavesTheOthersAtTheirEntries() {
         add(1, 100);
         add(2, 100);
         add(3, 100);
-        offer();
-        proposals.admitted(at(5, 10), 1);
-        proposals.refused(Effect.Refused.Reason.OVERLOADED, 0);
-        proposals.admitted(at(5, 11), 1);
+        appendNext(at(5, 10));
+        rejectNext(0);
+        appendNext(at(5, 11));
         assertThat(ends).containsExactly("2 not done OVERLOADED");
-        Proposal[] found = proposals.takeFor(List.of(command(5, 10), command(5, 11)));
+        Proposal[] found = appended.takeFor(List.of(command(5, 10), command(5, 11)));
         assertThat(found).extracting(p -> p.id).containsExactly(1L, 3L);
     }
 
     @Test
     void proposalOutsideTheBatchIsNotMatched() {
         add(1, 100);
-        offer();
-        proposals.admitted(at(5, 12), 1);
-        assertThat(proposals.takeFor(List.of(command(5, 10), command(5, 11))))
-                .containsExactly(null, null);
-        assertThat(proposals.takeFor(List.of(command(5, 12)))[0].id).isEqualTo(1);
+        appendNext(at(5, 12));
+        assertThat(appended.takeFor(List.of(command(5, 10), command(5, 11)))).isEmpty();
+        assertThat(appended.takeFor(List.of(command(5, 12)))[0].id).isEqualTo(1);
     }
 
     @Test
     void appliedProposalIsFinishedAndItsBytesAreFree() {
         Proposal proposal = add(1, 100);
-        offer();
-        proposals.admitted(at(5, 10), 1);
-        Proposal[] found = proposals.takeFor(List.of(command(5, 10)));
+        appendNext(at(5, 10));
+        assertThat(appended.takeFor(List.of(command(5, 10)))).containsExactly(proposal);
         assertThat(pendingBytes.get()).isEqualTo(proposal.weightBytes());
-        proposals.finished(found);
+        appended.applied(10);
         assertThat(pendingBytes.get()).isZero();
         assertThat(proposals.deadlineNanos()).isEqualTo(Long.MAX_VALUE);
         proposals.expire(1_000, null);
@@ -260,39 +204,23 @@ class ProposalsTest {
     }
 
     @Test
-    void proposalRefusedForLackOfALeaderWaitsAgain() {
-        add(1, 100);
-        offer();
-        proposals.refused(Effect.Refused.Reason.NO_LEADER, 0);
-        assertThat(proposals.isWaiting()).isTrue();
-        assertThat(ends).isEmpty();
-        offer();
-        assertThat(offered).hasSize(2);
-    }
-
-    @Test
     void neverSentProposalExpiresAsNotDone() {
         add(1, 100);
-        offer();
-        proposals.refused(Effect.Refused.Reason.NO_LEADER, 0);
         proposals.expire(99, null);
         assertThat(ends).isEmpty();
         proposals.expire(100, null);
         assertThat(ends).containsExactly("1 not done NO_LEADER");
         assertThat(proposals.isWaiting()).isFalse();
         assertThat(pendingBytes.get()).isZero();
-        offer();
-        assertThat(offered).as("offered once").hasSize(1);
     }
 
     @Test
     void admittedProposalExpiresAsUnknown() {
         add(1, 100);
-        offer();
-        proposals.admitted(at(5, 10), 1);
+        appendNext(at(5, 10));
         proposals.expire(100, null);
         assertThat(ends).containsExactly("1 unknown");
-        proposals.leadershipLost(0);
+        appended.leadershipLost(0);
         assertThat(ends).as("completed once").hasSize(1);
         assertThat(pendingBytes.get()).isZero();
     }
@@ -300,8 +228,7 @@ class ProposalsTest {
     @Test
     void forwardedProposalExpiresAsUnknown() {
         add(1, 100);
-        offer();
-        proposals.forwarded(LEADER, true, 0);
+        forwardNext(LEADER, true, 0);
         proposals.expire(100, null);
         assertThat(ends).containsExactly("1 unknown");
         reply(LEADER, 1, Outcome.DONE);
@@ -323,8 +250,7 @@ class ProposalsTest {
     @Test
     void unsentProposalWaitsAndIsNotDoneAtItsDeadline() {
         add(1, 100);
-        offer();
-        proposals.forwarded(LEADER, false, 0);
+        forwardNext(LEADER, false, 0);
         assertThat(proposals.isWaiting()).isTrue();
         proposals.expire(100, null);
         assertThat(ends).containsExactly("1 not done NO_LEADER");
@@ -335,9 +261,8 @@ class ProposalsTest {
         for (int id = 1; id <= 4; id++) {
             add(id, 100);
         }
-        offer();
         for (int id = 1; id <= 4; id++) {
-            proposals.forwarded(LEADER, true, 0);
+            forwardNext(LEADER, true, 0);
         }
         reply(LEADER, 2, Outcome.DONE);
         reply(LEADER, 1, Outcome.OVERLOADED);
@@ -355,8 +280,7 @@ class ProposalsTest {
     @Test
     void responseCountsOnceAndOnlyFromTheAddressedLeader() {
         add(1, 100);
-        offer();
-        proposals.forwarded(LEADER, true, 0);
+        forwardNext(LEADER, true, 0);
         reply(OTHER, 1, Outcome.DONE);
         assertThat(ends).isEmpty();
         reply(LEADER, 1, Outcome.DONE);
@@ -368,12 +292,11 @@ class ProposalsTest {
     @Test
     void notLeaderResponseRequeuesTheProposalAsNeverSent() {
         add(1, 100);
-        offer();
-        proposals.forwarded(LEADER, true, 0);
+        forwardNext(LEADER, true, 0);
         reply(LEADER, 1, Outcome.NOT_LEADER);
         assertThat(proposals.isWaiting()).isTrue();
-        proposals.leaderChanged(OTHER, 0, 0);
-        proposals.expireReplies(REPLY_TIMEOUT);
+        forwarder.leaderChanged(OTHER, 0, 0);
+        forwarder.expireReplies(REPLY_TIMEOUT);
         assertThat(ends).isEmpty();
         proposals.expire(100, null);
         assertThat(ends).containsExactly("1 not done NO_LEADER");
@@ -383,11 +306,9 @@ class ProposalsTest {
     @Test
     void duplicateResponseIsNotMatchedToTheNextAttempt() {
         add(1, 100);
-        offer();
-        proposals.forwarded(LEADER, true, 0);
+        forwardNext(LEADER, true, 0);
         reply(LEADER, 1, Outcome.NOT_LEADER);
-        offer();
-        proposals.forwarded(LEADER, true, 0);
+        forwardNext(LEADER, true, 0);
         reply(LEADER, 1, Outcome.NOT_LEADER);
         assertThat(proposals.isWaiting()).isFalse();
         reply(LEADER, lastAttempt, Outcome.DONE);
@@ -398,19 +319,18 @@ class ProposalsTest {
     void leaderChangeMakesForwardedProposalsUnknown() {
         add(1, 100);
         add(2, 100);
-        offer();
-        proposals.forwarded(LEADER, true, 0);
-        proposals.forwarded(OTHER, true, 0);
-        proposals.leaderChanged(OTHER, 0, 3);
-        assertThat(proposals.replyDeadlineNanos()).isEqualTo(3 + REPLY_TIMEOUT);
-        proposals.expireReplies(2 + REPLY_TIMEOUT);
+        forwardNext(LEADER, true, 0);
+        forwardNext(OTHER, true, 0);
+        forwarder.leaderChanged(OTHER, 0, 3);
+        assertThat(forwarder.replyDeadlineNanos()).isEqualTo(3 + REPLY_TIMEOUT);
+        forwarder.expireReplies(2 + REPLY_TIMEOUT);
         assertThat(ends).as("the leader may still respond").isEmpty();
-        proposals.expireReplies(3 + REPLY_TIMEOUT);
+        forwarder.expireReplies(3 + REPLY_TIMEOUT);
         assertThat(ends).containsExactly("1 unknown");
-        proposals.leaderChanged(null, 0, 50);
-        proposals.expireReplies(50 + REPLY_TIMEOUT);
+        forwarder.leaderChanged(null, 0, 50);
+        forwarder.expireReplies(50 + REPLY_TIMEOUT);
         assertThat(ends).containsExactly("1 unknown", "2 unknown");
-        assertThat(proposals.replyDeadlineNanos()).isEqualTo(Long.MAX_VALUE);
+        assertThat(forwarder.replyDeadlineNanos()).isEqualTo(Long.MAX_VALUE);
         assertThat(pendingBytes.get()).isZero();
     }
 
@@ -418,33 +338,30 @@ class ProposalsTest {
     @Test
     void lateResponseOfAFormerLeaderStillCompletesTheProposal() {
         add(1, 100);
-        offer();
-        proposals.forwarded(LEADER, true, 0);
-        proposals.leaderChanged(null, 0, 1);
-        proposals.leaderChanged(OTHER, 0, 2);
+        forwardNext(LEADER, true, 0);
+        forwarder.leaderChanged(null, 0, 1);
+        forwarder.leaderChanged(OTHER, 0, 2);
         reply(LEADER, 1, Outcome.DONE);
-        proposals.expireReplies(100);
+        forwarder.expireReplies(100);
         assertThat(ends).containsExactly("1 done answer");
     }
 
     @Test
     void repeatedAnnouncementOfTheSameLeaderChangesNothing() {
         add(1, 100);
-        offer();
-        proposals.forwarded(LEADER, true, 0);
-        proposals.leaderChanged(LEADER, 0, 0);
-        proposals.expireReplies(REPLY_TIMEOUT);
+        forwardNext(LEADER, true, 0);
+        forwarder.leaderChanged(LEADER, 0, 0);
+        forwarder.expireReplies(REPLY_TIMEOUT);
         assertThat(ends).isEmpty();
     }
 
     @Test
     void brieflyLostLeaderIsStillAwaited() {
         add(1, 1_000);
-        offer();
-        proposals.forwarded(LEADER, true, 0);
-        proposals.leaderChanged(null, 0, 1);
-        proposals.leaderChanged(LEADER, 0, 2);
-        proposals.expireReplies(1 + REPLY_TIMEOUT);
+        forwardNext(LEADER, true, 0);
+        forwarder.leaderChanged(null, 0, 1);
+        forwarder.leaderChanged(LEADER, 0, 2);
+        forwarder.expireReplies(1 + REPLY_TIMEOUT);
         assertThat(ends).isEmpty();
         reply(LEADER, 1, Outcome.DONE);
         assertThat(ends).containsExactly("1 done answer");
@@ -454,25 +371,23 @@ class ProposalsTest {
     @Test
     void leaderThatLeadsAgainInALaterTermIsNotAwaitedForLong() {
         add(1, 1_000);
-        offer();
-        proposals.forwarded(LEADER, true, 0);
-        proposals.leaderChanged(null, 0, 1);
-        proposals.leaderChanged(LEADER, 1, 2);
-        proposals.expireReplies(2 + REPLY_TIMEOUT);
+        forwardNext(LEADER, true, 0);
+        forwarder.leaderChanged(null, 0, 1);
+        forwarder.leaderChanged(LEADER, 1, 2);
+        forwarder.expireReplies(2 + REPLY_TIMEOUT);
         assertThat(ends).containsExactly("1 unknown");
     }
 
     @Test
     void proposalIsAbandonedIfItsLeaderIsLostAgain() {
         add(1, 1_000);
-        offer();
-        proposals.forwarded(LEADER, true, 0);
-        proposals.leaderChanged(null, 0, 1);
-        proposals.leaderChanged(LEADER, 0, 2);
-        proposals.leaderChanged(OTHER, 0, 10);
-        proposals.expireReplies(9 + REPLY_TIMEOUT);
+        forwardNext(LEADER, true, 0);
+        forwarder.leaderChanged(null, 0, 1);
+        forwarder.leaderChanged(LEADER, 0, 2);
+        forwarder.leaderChanged(OTHER, 0, 10);
+        forwarder.expireReplies(9 + REPLY_TIMEOUT);
         assertThat(ends).isEmpty();
-        proposals.expireReplies(10 + REPLY_TIMEOUT);
+        forwarder.expireReplies(10 + REPLY_TIMEOUT);
         assertThat(ends).containsExactly("1 unknown");
     }
 
@@ -480,24 +395,22 @@ class ProposalsTest {
     void lostLeadershipMakesUncommittedProposalsUnknownAndKeepsCommittedOnes() {
         add(1, 100);
         add(2, 100);
-        offer();
-        proposals.admitted(at(5, 10), 1);
-        proposals.admitted(at(5, 11), 1);
-        proposals.leadershipLost(10);
+        appendNext(at(5, 10));
+        appendNext(at(5, 11));
+        appended.leadershipLost(10);
         assertThat(ends).containsExactly("2 unknown");
-        Proposal[] found = proposals.takeFor(List.of(command(5, 10)));
+        Proposal[] found = appended.takeFor(List.of(command(5, 10)));
         assertThat(found[0].id).isEqualTo(1);
     }
 
     @Test
     void entryOfAnotherLeaderAtTheSameIndexIsNotTheProposal() {
         Proposal overwritten = add(1, 100);
-        offer();
-        proposals.admitted(at(5, 10), 1);
+        appendNext(at(5, 10));
         // One message of the next leader deposed this one, replaced 10 and committed it.
-        proposals.leadershipLost(11);
-        Proposal[] found = proposals.takeFor(List.of(command(6, 10), command(6, 11)));
-        assertThat(found).containsExactly(null, null);
+        appended.leadershipLost(11);
+        Proposal[] found = appended.takeFor(List.of(command(6, 10), command(6, 11)));
+        assertThat(found).isEmpty();
         assertThat(ends).containsExactly("1 not done OVERWRITTEN");
         assertThat(overwritten.finished).isTrue();
         assertThat(pendingBytes.get()).isZero();
@@ -505,11 +418,11 @@ class ProposalsTest {
 
     @Test
     void forwardingReplicaReceivesTheOutcome() {
-        proposals.admittedFor(new Recorded(9), at(5, 10));
-        proposals.admittedFor(new Recorded(8), at(5, 11));
-        Proposal[] found = proposals.takeFor(List.of(command(5, 10)));
+        appended.addForwarded(new Recorded(9), 5, 10);
+        appended.addForwarded(new Recorded(8), 5, 11);
+        Proposal[] found = appended.takeFor(List.of(command(5, 10)));
         found[0].completion.done(1, Payload.of("x"));
-        proposals.leadershipLost(10);
+        appended.leadershipLost(10);
         assertThat(ends).containsExactly("9 done x", "8 unknown");
         assertThat(pendingBytes.get()).isZero();
     }
@@ -520,18 +433,17 @@ class ProposalsTest {
         add(2, 100);
         add(3, 100);
         add(4, 100);
-        offer();
-        proposals.admitted(at(5, 10), 1);
-        proposals.admitted(at(5, 11), 1);
-        proposals.forwarded(LEADER, true, 0);
-        proposals.refused(Effect.Refused.Reason.NO_LEADER, 0);
-        Proposal[] applying = proposals.takeFor(List.of(command(5, 10)));
-        proposals.admittedFor(new Recorded(9), at(5, 12));
+        appendNext(at(5, 10));
+        appendNext(at(5, 11));
+        forwardNext(LEADER, true, 0);
+        appended.takeFor(List.of(command(5, 10)));
+        appended.addForwarded(new Recorded(9), 5, 12);
+        appended.leadershipLost(-1);
         proposals.failAll(new NotDone(NotDone.Reason.CLOSED, "closed"));
         assertThat(ends)
                 .containsExactlyInAnyOrder(
                         "1 unknown", "2 unknown", "3 unknown", "4 not done CLOSED", "9 unknown");
-        proposals.finished(applying);
+        appended.applied(10);
         proposals.expire(1_000, null);
         assertThat(ends).hasSize(5);
         assertThat(pendingBytes.get()).isZero();
@@ -539,7 +451,7 @@ class ProposalsTest {
 
     @Test
     void overloadCarriesARetryHint() {
-        Overloaded why = proposals.overloaded();
+        Overloaded why = rejections.overloaded();
         assertThat(why.retryAfter()).isEqualTo(Duration.ofMillis(50));
         assertThat(why).hasMessageContaining("nothing was done");
     }
@@ -548,13 +460,12 @@ class ProposalsTest {
     void snapshotFailsCoveredProposalsAsUnknownAndKeepsLaterOnes() {
         add(1, 1_000);
         add(2, 1_000);
-        offer();
-        proposals.admitted(at(5, 10), 1);
-        proposals.admitted(at(5, 11), 1);
-        proposals.coveredBySnapshot(9);
+        appendNext(at(5, 10));
+        appendNext(at(5, 11));
+        appended.coveredBySnapshot(9);
         assertThat(ends).isEmpty();
-        proposals.coveredBySnapshot(10);
+        appended.coveredBySnapshot(10);
         assertThat(ends).containsExactly("1 unknown");
-        assertThat(proposals.takeFor(List.of(command(5, 11)))).doesNotContainNull();
+        assertThat(appended.takeFor(List.of(command(5, 11)))).doesNotContainNull();
     }
 }

@@ -17,15 +17,6 @@ public abstract class IgnoringRunner implements Effect.Runner {
     public void load(Effect.Load effect) {}
 
     @Override
-    public void admitted(Effect.Admitted effect) {}
-
-    @Override
-    public void refused(Effect.Refused effect) {}
-
-    @Override
-    public void forward(Effect.Forward effect) {}
-
-    @Override
     public void readReady(Effect.ReadReady effect) {}
 
     @Override

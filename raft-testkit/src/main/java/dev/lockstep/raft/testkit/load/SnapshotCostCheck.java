@@ -5,8 +5,8 @@ import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.core.event.SnapshotTask;
-import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
@@ -59,7 +59,8 @@ final class SnapshotCostCheck extends IgnoringRunner {
         long size = Math.max(plan.commandBytes(), plan.stateBytes() / MAX_COMMANDS_PER_STATE);
         Payload command = Payload.wrap(new byte[(int) Math.min(size, LoadPlan.MIB)]);
         for (long id = 1; commandBytes < 2 * plan.stateBytes(); id++) {
-            step(new Event.Propose(Ticket.local(id), command));
+            core.propose(EntryKind.COMMAND, command, false);
+            step(Event.Wake.INSTANCE);
             if (commandBytes < id * command.size()) {
                 throw new SimulationError("a single voter did not apply command " + id);
             }

@@ -5,7 +5,6 @@ import static java.util.stream.Collectors.joining;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
-import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Founding;
@@ -92,7 +91,7 @@ public final class CoreInterpreter implements ScenarioInterpreter {
         if (message != null) {
             ReplicaId from =
                     MembershipText.replica(command.value("from"), command.number("incarnation", 0));
-            return node(command).step(new Event.Received(from, message));
+            return node(command).receive(from, message);
         }
         return switch (command.name()) {
             case "cluster" -> cluster(command);
@@ -113,11 +112,7 @@ public final class CoreInterpreter implements ScenarioInterpreter {
             case "attest" ->
                     node.attest(
                             MessageText.position(command.value("last")), command.number("term"));
-            case "propose" ->
-                    node.step(
-                            new Event.Propose(
-                                    Ticket.local(command.number("id")),
-                                    Payload.of(command.value("text"))));
+            case "propose" -> node.propose(command.number("id"), Payload.of(command.value("text")));
             case "read" -> node.step(new Event.Read(command.number("id"), command.has("by-lease")));
             case "transfer" ->
                     node.step(
@@ -279,7 +274,7 @@ public final class CoreInterpreter implements ScenarioInterpreter {
         if (to == null) {
             throw new IllegalArgumentException("there is no node " + posted.to().node());
         }
-        return to.step(new Event.Received(posted.from(), posted.message()));
+        return to.receive(posted.from(), posted.message());
     }
 
     private static String show(ScenarioNode node) {

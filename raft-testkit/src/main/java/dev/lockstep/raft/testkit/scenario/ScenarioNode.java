@@ -4,7 +4,10 @@ import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.PersistToken;
+import dev.lockstep.raft.core.event.Refusal;
 import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Entry;
@@ -13,15 +16,19 @@ import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A core whose writes become durable, and whose messages are delivered, only on command. */
@@ -95,6 +102,46 @@ final class ScenarioNode implements Effect.Runner {
     /** Handles an event and returns its effects as text. */
     String step(Event event) {
         core.step(nowMillis * MILLI, nowMillis, event);
+        return drain();
+    }
+
+    /** Appends a client's command, or forwards it, as a host does. */
+    String propose(long requestId, Payload command) {
+        core.step(nowMillis * MILLI, nowMillis, Event.Proposing.INSTANCE);
+        ReplicaId leader = core.leader();
+        if (core.role() != Role.FOLLOWER || leader == null) {
+            return answer(
+                    Ticket.local(requestId), () -> core.propose(EntryKind.COMMAND, command, false));
+        }
+        ForwardProposal forward = new ForwardProposal(core.term(), requestId, command);
+        outbox.add(new Posted(id, leader, forward));
+        return drainWith("forward " + EffectText.node(leader) + " " + EffectText.of(forward));
+    }
+
+    String receive(ReplicaId from, Message message) {
+        core.step(nowMillis * MILLI, nowMillis, new Event.Received(from, message));
+        return message instanceof ForwardProposal forward
+                ? answer(new Ticket(from, forward.id()), () -> core.propose(from, forward))
+                : drain();
+    }
+
+    private String answer(Ticket ticket, Supplier<@Nullable Refusal> proposal) {
+        LogPosition next = new LogPosition(core.term(), core.lastIndex() + 1);
+        Refusal refusal = proposal.get();
+        return drainWith(
+                refusal == null
+                        ? "admitted " + EffectText.of(ticket) + " at " + next
+                        : "refused " + EffectText.of(ticket) + " " + refusal);
+    }
+
+    /**
+     * Returns the effects as text, with a proposal's outcome after the persist, if there is one.
+     */
+    private String drainWith(String outcome) {
+        int persistsBefore = unsynced.size();
+        core.drainEffects(this);
+        say(outcome);
+        Collections.rotate(output.subList(unsynced.size() - persistsBefore, output.size()), 1);
         return drain();
     }
 
@@ -301,22 +348,6 @@ final class ScenarioNode implements Effect.Runner {
     public void load(Effect.Load effect) {
         loads.add(effect);
         say("load from=" + effect.from());
-    }
-
-    @Override
-    public void admitted(Effect.Admitted effect) {
-        say("admitted " + EffectText.of(effect.ticket()) + " at " + effect.at());
-    }
-
-    @Override
-    public void refused(Effect.Refused effect) {
-        say("refused " + EffectText.of(effect.ticket()) + " " + effect.reason());
-    }
-
-    @Override
-    public void forward(Effect.Forward effect) {
-        say("forward " + EffectText.node(effect.leader()) + " " + EffectText.of(effect.message()));
-        outbox.add(new Posted(id, effect.leader(), effect.message()));
     }
 
     @Override

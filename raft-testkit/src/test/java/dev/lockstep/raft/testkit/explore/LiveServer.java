@@ -4,8 +4,8 @@ import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.PersistToken;
-import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
@@ -93,11 +93,10 @@ final class LiveServer extends IgnoringRunner {
                     step(Event.Wake.INSTANCE);
                 }
                 case SYNC -> sync();
-                case PROPOSE ->
-                        step(
-                                new Event.Propose(
-                                        Ticket.local(Action.argument(action)),
-                                        Payload.of(Action.argument(action))));
+                case PROPOSE -> {
+                    step(Event.Proposing.INSTANCE);
+                    core.propose(EntryKind.COMMAND, Payload.of(Action.argument(action)), false);
+                }
                 case READ -> step(new Event.Read(Action.argument(action)));
                 case HAND_OVER -> step(new Event.Transfer(Action.argument(action), null));
                 case CHANGE ->
