@@ -378,7 +378,7 @@ class QuiescenceTest {
         leader.propose(7);
         assertThat(leader.sentTo(2, AppendEntries.class).get(0).entries()).hasSize(1);
         CoreProbe other = quiescentLeader();
-        other.receive(2, new ForwardProposal(5, 9, Payload.of(1)));
+        other.forwarded(2, new ForwardProposal(5, 9, Payload.of(1)));
         assertThat(other.sentTo(3, AppendEntries.class).get(0).entries()).hasSize(1);
     }
 
