@@ -114,8 +114,10 @@ final class ScenarioNode implements Effect.Runner {
                     Ticket.local(requestId), () -> core.propose(EntryKind.COMMAND, command, false));
         }
         ForwardProposal forward = new ForwardProposal(core.term(), requestId, command);
+        core.drainEffects(this);
+        say("forward " + EffectText.node(leader) + " " + EffectText.of(forward));
         outbox.add(new Posted(id, leader, forward));
-        return drainWith("forward " + EffectText.node(leader) + " " + EffectText.of(forward));
+        return drain();
     }
 
     String receive(ReplicaId from, Message message) {
@@ -126,22 +128,15 @@ final class ScenarioNode implements Effect.Runner {
     }
 
     private String answer(Ticket ticket, Supplier<@Nullable Refusal> proposal) {
-        LogPosition next = new LogPosition(core.term(), core.lastIndex() + 1);
+        long index = core.lastIndex() + 1;
         Refusal refusal = proposal.get();
-        return drainWith(
-                refusal == null
-                        ? "admitted " + EffectText.of(ticket) + " at " + next
-                        : "refused " + EffectText.of(ticket) + " " + refusal);
-    }
-
-    /**
-     * Returns the effects as text, with a proposal's outcome after the persist, if there is one.
-     */
-    private String drainWith(String outcome) {
-        int persistsBefore = unsynced.size();
         core.drainEffects(this);
-        say(outcome);
-        Collections.rotate(output.subList(unsynced.size() - persistsBefore, output.size()), 1);
+        if (refusal == null) {
+            say("admitted " + EffectText.of(ticket) + " at " + core.term() + ":" + index);
+            Collections.rotate(output.subList(1, output.size()), 1); // right after its persist
+        } else {
+            say("refused " + EffectText.of(ticket) + " " + refusal);
+        }
         return drain();
     }
 
