@@ -169,9 +169,9 @@ class SessionQuotaSimulationTest {
         pass(100);
         List<QuotaUse> uses = usesOf(groups.get(N1));
         assertThat(uses).allMatch(use -> use.quotaBytes() > 0);
-        // Each group may exceed its quota by one result.
+        // Each group may exceed its quota by one result, and a check may come one result late.
         assertThat(uses.stream().mapToLong(QuotaUse::usedBytes).sum())
-                .isBetween(MIB / 8 * 7, MIB + 4 * (33 << 10));
+                .isBetween(MIB / 8 * 7, MIB + 5 * (33 << 10));
         await(groups.get(N1).get(0).snapshot());
         NODES.forEach(this::kill);
         RaftGroup group = openAll(4);
