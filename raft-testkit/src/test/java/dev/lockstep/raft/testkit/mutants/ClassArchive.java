@@ -17,6 +17,9 @@ final class ClassArchive {
     private static final List<String> TRAINING =
             List.of(MutantTest.class.getName(), "dev.lockstep.raft.testkit.DeadlineTest");
 
+    /** These come first in every class path, so all modules must use the same versions. */
+    private static final String ARCHIVED = "(junit|opentest4j|assertj|logback|slf4j)-.*\\.jar";
+
     private final Path root;
     private final String classPath;
     private final String libraries;
@@ -27,8 +30,7 @@ final class ClassArchive {
         this.classPath = classPath;
         this.libraries =
                 Stream.of(classPath.split(File.pathSeparator))
-                        .filter(entry -> entry.endsWith(".jar"))
-                        .filter(jar -> !new File(jar).getName().startsWith("raft-"))
+                        .filter(entry -> new File(entry).getName().matches(ARCHIVED))
                         .collect(Collectors.joining(File.pathSeparator));
         int key = (Runtime.version() + libraries).hashCode();
         this.file = root.resolve("raft-testkit/target/mutants/%08x.jsa".formatted(key));
