@@ -79,6 +79,10 @@ public final class CoreLoop implements CoreScheduler {
 
     private boolean isStepping;
 
+    /** Storing what was read keeps the JIT compiler from removing the reads. */
+    @SuppressWarnings("UnusedVariable")
+    private long prefetched;
+
     private int writesInBatch;
     private long busyUntilNanos = Long.MIN_VALUE;
 
@@ -430,8 +434,15 @@ public final class CoreLoop implements CoreScheduler {
         }
         unflushed = false;
         try {
+            boolean prefetches = due.size() >= MANY_GROUPS && isBusy(clock.nanoTime());
             for (int i = 0; i < due.size(); i++) {
+                if (prefetches && i % MANY_GROUPS == 0) {
+                    prefetch(i, Math.min(due.size(), i + MANY_GROUPS));
+                }
                 due.get(i).run();
+                if (prefetches) {
+                    due.get(i).updateWorkingSet();
+                }
             }
         } finally {
             applyWakeups.flush();
@@ -444,6 +455,15 @@ public final class CoreLoop implements CoreScheduler {
         }
         transport.flush();
         endBatch(taken);
+    }
+
+    /** Loads the objects of the next turns into the CPU's cache, so that their misses overlap. */
+    private void prefetch(int from, int until) {
+        for (int pass = 0; pass < WorkingSet.PASSES; pass++) {
+            for (int i = from; i < until; i++) {
+                prefetched += due.get(i).prefetch(pass);
+            }
+        }
     }
 
     // ---- called by the transport ----

@@ -34,6 +34,9 @@ public final class GroupTurn {
 
     private @Nullable Replica replica;
 
+    /** Null until the replica has had a turn on a busy loop. */
+    private @Nullable WorkingSet workingSet;
+
     /** Work for one group. Running it on the core loop enqueues it for the group's turn. */
     abstract static class Task implements Runnable {
         private final GroupTurn turn;
@@ -123,6 +126,7 @@ public final class GroupTurn {
     /** Sets the replica to drain at the end of each turn, or null for none. */
     void attach(@Nullable Replica open) {
         replica = open;
+        workingSet = null;
         detached = open == null;
     }
 
@@ -155,6 +159,18 @@ public final class GroupTurn {
 
     CoreLoop loop() {
         return loop;
+    }
+
+    /** Runs one pass of the {@link WorkingSet}. */
+    long prefetch(int pass) {
+        return workingSet == null ? 0 : workingSet.prefetch(pass);
+    }
+
+    /** Prepares the prefetch of later turns, while the replica's objects are in the cache. */
+    void updateWorkingSet() {
+        if (replica != null && (workingSet == null || workingSet.isOutdated(replica.leads()))) {
+            workingSet = new WorkingSet(replica, replica.leads());
+        }
     }
 
     /** Runs a scheduled turn: the tasks, and then the replica's drain. */
