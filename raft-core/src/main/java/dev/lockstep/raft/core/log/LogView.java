@@ -22,6 +22,11 @@ import org.jspecify.annotations.Nullable;
 public final class LogView {
     private static final int MIN_RING_SIZE = 4;
 
+    /**
+     * Up to this size the ring is copied now and then: G1 rescans an old array after each store.
+     */
+    private static final int SMALL_RING_SIZE = 32;
+
     /** A reference and a cumulative size. */
     private static final int SLOT_BYTES = 12;
 
@@ -156,6 +161,8 @@ public final class LogView {
         newestTimestampMillis = Math.max(newestTimestampMillis, entry.timestampMillis());
         if (lastIndex - cacheFrom >= ring.length) {
             resizeRing(2 * ring.length, lastIndex - 1);
+        } else if (lastIndex % SMALL_RING_SIZE == 0 && ring.length <= SMALL_RING_SIZE) {
+            ring = ring.clone();
         }
         ring[slot(lastIndex)] = entry;
         bytesUpTo[slot(lastIndex)] =

@@ -246,7 +246,7 @@ public final class AppendHandler {
 
     private void acknowledgeLater(@Nullable ReplicaId leader) {
         owesAcknowledgement = leader != null;
-        if (leader != null) {
+        if (leader != null && !leader.equals(acknowledgeTo)) { // G1 would rescan after each store
             acknowledgeTo = leader;
         }
     }

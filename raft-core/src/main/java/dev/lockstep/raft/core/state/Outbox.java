@@ -21,12 +21,15 @@ public final class Outbox {
         void emitPersist(Effect.Runner runner);
     }
 
+    /** The drains that a list lasts. G1 rescans an old array after each store into it. */
+    private static final int DRAINS_PER_LIST = 16;
+
     private static final UUID UNKNOWN = new UUID(0, 0);
 
     private final TermState terms;
 
-    /** Each drain takes the list, so an idle group keeps no array. */
     private List<Effect> effects = new ArrayList<>();
+    private byte drains;
 
     private boolean halted;
 
@@ -104,11 +107,14 @@ public final class Outbox {
         if (effects.isEmpty()) {
             return;
         }
-        List<Effect> draining = effects;
-        effects = new ArrayList<>();
+        Effect[] draining = effects.toArray(new Effect[0]);
+        effects.clear();
+        if (++drains % DRAINS_PER_LIST == 0) {
+            effects = new ArrayList<>();
+        }
         boolean wasHalted = halted;
-        for (int i = 0; i < draining.size() && halted == wasHalted; i++) {
-            draining.get(i).runOn(runner);
+        for (int i = 0; i < draining.length && halted == wasHalted; i++) {
+            draining[i].runOn(runner);
         }
     }
 

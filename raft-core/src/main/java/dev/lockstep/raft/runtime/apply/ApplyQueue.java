@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.runtime.loop.ListEnds;
 import dev.lockstep.raft.spi.Clock;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -24,9 +25,7 @@ public final class ApplyQueue implements Executor {
     private final GroupId group;
 
     // The queued tasks. Guarded by this.
-    private @Nullable Task first;
-
-    private @Nullable Task last;
+    private ListEnds<Task> ends = new ListEnds<>();
 
     /** Whether the queue is scheduled, running or paused. Guarded by this. */
     private boolean isDue;
@@ -114,12 +113,15 @@ public final class ApplyQueue implements Executor {
     public void enqueue(Runnable task) {
         Task node = task instanceof Task own ? own : new PlainTask(task);
         synchronized (this) {
-            if (last == null) {
-                first = node;
-            } else {
-                last.next = node;
+            if (ends.isDueForCopy()) {
+                ends = ends.copy();
             }
-            last = node;
+            if (ends.last == null) {
+                ends.first = node;
+            } else {
+                ends.last.next = node;
+            }
+            ends.last = node;
         }
     }
 
@@ -140,7 +142,7 @@ public final class ApplyQueue implements Executor {
     }
 
     private synchronized boolean becomesDue() {
-        if (isDue || first == null) {
+        if (isDue || ends.first == null) {
             return false;
         }
         isDue = true;
@@ -148,17 +150,17 @@ public final class ApplyQueue implements Executor {
     }
 
     private synchronized boolean staysDue() {
-        isDue = first != null || unfinished != null;
+        isDue = ends.first != null || unfinished != null;
         return isDue;
     }
 
     private synchronized @Nullable Task poll() {
-        Task task = first;
+        Task task = ends.first;
         if (task != null) {
-            first = task.next;
+            ends.first = task.next;
             task.next = null; // a dead node in the old generation must not keep later ones alive
-            if (first == null) {
-                last = null;
+            if (ends.first == null) {
+                ends.last = null;
             }
         }
         return task;

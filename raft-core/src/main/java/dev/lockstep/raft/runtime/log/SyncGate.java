@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.log;
 
 import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.runtime.loop.ListEnds;
 import dev.lockstep.raft.spi.MemoryBudget;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -33,9 +34,7 @@ public final class SyncGate {
     private long completed;
 
     /** The writes for which messages wait, oldest first. Other writes need no object. */
-    private @Nullable Held first;
-
-    private @Nullable Held last;
+    private ListEnds<Held> ends = new ListEnds<>();
 
     /** The messages that wait for one write. Usually there is only one. */
     private static final class Held {
@@ -78,7 +77,7 @@ public final class SyncGate {
         }
         long awaited = submitted;
         boolean isCharged = heldMessages >= FREE_MESSAGES;
-        Held held = last;
+        Held held = ends.last;
         if (held == null || held.write != awaited) {
             held = append(new Held(awaited, send));
         } else {
@@ -97,27 +96,30 @@ public final class SyncGate {
     }
 
     private Held append(Held held) {
-        if (last == null) {
-            first = held;
-        } else {
-            last.next = held;
+        if (ends.isDueForCopy()) {
+            ends = ends.copy();
         }
-        last = held;
+        if (ends.last == null) {
+            ends.first = held;
+        } else {
+            ends.last.next = held;
+        }
+        ends.last = held;
         return held;
     }
 
     /** Drops all held messages, because their writes were rejected. */
     public void clear() {
         releaseMemory();
-        first = null;
-        last = null;
+        ends.first = null;
+        ends.last = null;
         heldMessages = 0;
         completed = submitted;
     }
 
     /** Releases the charges of all held messages, whose writes may never be reported. */
     public void releaseMemory() {
-        for (Held held = first; held != null; held = held.next) {
+        for (Held held = ends.first; held != null; held = held.next) {
             release(held);
         }
     }
@@ -141,7 +143,7 @@ public final class SyncGate {
         if (held == null) {
             return List.of();
         }
-        if (held.older == null && (first == null || first.write > write)) {
+        if (held.older == null && (ends.first == null || ends.first.write > write)) {
             return List.of(held.newest);
         }
         List<Effect.Send> released = new ArrayList<>();
@@ -156,13 +158,13 @@ public final class SyncGate {
 
     /** Removes the oldest held messages, unless they wait for a later write. */
     private @Nullable Held takeUpTo(long write) {
-        Held held = first;
+        Held held = ends.first;
         if (held == null || held.write > write) {
             return null;
         }
-        first = held.next;
-        if (first == null) {
-            last = null;
+        ends.first = held.next;
+        if (ends.first == null) {
+            ends.last = null;
         }
         heldMessages -= held.older == null ? 1 : 1 + held.older.size();
         release(held);

@@ -14,6 +14,7 @@ import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.loop.InboundLimiter;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
+import dev.lockstep.raft.runtime.loop.TaskLists;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.monitor.GroupView;
@@ -88,6 +89,7 @@ public final class CoreLoop implements CoreScheduler {
 
     private final Replicas replicas = new Replicas(this);
     private final List<GroupTurn> due = new ArrayList<>();
+    private final TaskLists<GroupTurn.Task> tasks = new TaskLists<>();
 
     /** The turn of each open replica. All loops of a host share one table. */
     private final Map<Long, GroupTurn> owners;
@@ -293,6 +295,10 @@ public final class CoreLoop implements CoreScheduler {
 
     TimerBarrier timerBarrier() {
         return timerBarrier;
+    }
+
+    TaskLists<GroupTurn.Task> tasks() {
+        return tasks;
     }
 
     Map<Long, GroupTurn> owners() {

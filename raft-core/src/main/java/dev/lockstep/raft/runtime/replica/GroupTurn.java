@@ -3,10 +3,10 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
+import dev.lockstep.raft.runtime.loop.TaskLists;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
-import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,7 +22,9 @@ public final class GroupTurn {
     private final CoreLoop loop;
     private final GroupLogger log;
 
-    private final ArrayDeque<Task> tasks = new ArrayDeque<>(2);
+    // The ends of this group's list in the loop's tasks.
+    private int first = TaskLists.NONE;
+    private int last = TaskLists.NONE;
 
     /** Whether the replica has closed, so that no later turn would run a deferred task. */
     private boolean detached;
@@ -105,7 +107,10 @@ public final class GroupTurn {
      * @param awaited whether to schedule a turn for it
      */
     void add(Task queued, boolean awaited) {
-        tasks.addLast(queued);
+        last = loop.tasks().append(last, queued);
+        if (first == TaskLists.NONE) {
+            first = last;
+        }
         if (awaited || detached) {
             schedule();
         }
@@ -181,7 +186,12 @@ public final class GroupTurn {
 
     private void runTasks() {
         runsTasks = true;
-        for (Task queued = tasks.poll(); queued != null; queued = tasks.poll()) {
+        TaskLists<Task> tasks = loop.tasks();
+        while (first != TaskLists.NONE) {
+            int slot = first;
+            first = tasks.next(slot);
+            last = first == TaskLists.NONE ? first : last;
+            Task queued = tasks.take(slot);
             try {
                 queued.perform();
             } catch (Throwable e) {
@@ -204,7 +214,7 @@ public final class GroupTurn {
             open.endTurn();
         }
         due = false;
-        if (!tasks.isEmpty()) {
+        if (first != TaskLists.NONE) {
             schedule();
         }
     }

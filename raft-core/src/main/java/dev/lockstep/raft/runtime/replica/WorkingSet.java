@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Loads the long-lived objects that a replica's turn uses into the CPU's cache. With 1,000 busy
- * groups, throughput is 20% lower without it.
+ * groups, throughput is 16% lower without it.
  *
  * <p>A group has then left the cache when its loop returns to it, and the turn would wait for
  * dozens of cache misses, one after another. Java has no prefetch instruction, but the CPU overlaps
@@ -40,7 +40,7 @@ final class WorkingSet {
                     CommandTracker DurabilityTracker CorruptEntries CommitQueue IndexQueue
                     Compaction PersistBuilder SnapshotCatalog SnapshotTaker SnapshotInterval
                     LogRetention MembershipNotifier HistoryGuard Follower ElectionTimer
-                    AppendHandler ReplicaId UUID long[]
+                    AppendHandler GroupTurn ReplicaId UUID long[]
                     """);
 
     /** The further classes of a leader's turn. */

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.request;
 
+import dev.lockstep.raft.runtime.loop.ListEnds;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -7,9 +8,7 @@ import org.jspecify.annotations.Nullable;
  * expires first.
  */
 final class ProposalList {
-    private @Nullable Proposal first;
-
-    private @Nullable Proposal last;
+    private ListEnds<Proposal> ends = new ListEnds<>();
 
     private int size;
 
@@ -18,17 +17,20 @@ final class ProposalList {
     }
 
     @Nullable Proposal oldest() {
-        return first;
+        return ends.first;
     }
 
     void add(Proposal proposal) {
-        proposal.older = last;
-        if (last == null) {
-            first = proposal;
-        } else {
-            last.newer = proposal;
+        if (ends.isDueForCopy()) {
+            ends = ends.copy();
         }
-        last = proposal;
+        proposal.older = ends.last;
+        if (ends.last == null) {
+            ends.first = proposal;
+        } else {
+            ends.last.newer = proposal;
+        }
+        ends.last = proposal;
         size++;
     }
 
@@ -38,7 +40,7 @@ final class ProposalList {
      * @return false if it was already removed or never added
      */
     boolean remove(Proposal proposal) {
-        boolean linked = proposal == first || proposal.older != null;
+        boolean linked = proposal == ends.first || proposal.older != null;
         proposal.finished = true;
         if (!linked) {
             return false;
@@ -46,12 +48,12 @@ final class ProposalList {
         if (proposal.older != null) {
             proposal.older.newer = proposal.newer;
         } else {
-            first = proposal.newer;
+            ends.first = proposal.newer;
         }
         if (proposal.newer != null) {
             proposal.newer.older = proposal.older;
         } else {
-            last = proposal.older;
+            ends.last = proposal.older;
         }
         proposal.older = null;
         proposal.newer = null;

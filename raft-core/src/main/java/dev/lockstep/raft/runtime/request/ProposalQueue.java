@@ -1,17 +1,16 @@
 package dev.lockstep.raft.runtime.request;
 
+import dev.lockstep.raft.runtime.loop.ListEnds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The proposals in one stage of their way. They are its nodes, so a proposal that ends leaves in
  * constant time, and a burst leaves no array behind. A proposal is in one queue at most.
  */
 final class ProposalQueue {
-    private @Nullable Proposal first;
-    private @Nullable Proposal last;
+    private ListEnds<Proposal> ends = new ListEnds<>();
     private int size;
 
     int size() {
@@ -23,24 +22,27 @@ final class ProposalQueue {
     }
 
     Proposal first() {
-        return Objects.requireNonNull(first);
+        return Objects.requireNonNull(ends.first);
     }
 
     Proposal last() {
-        return Objects.requireNonNull(last);
+        return Objects.requireNonNull(ends.last);
     }
 
     /** Moves a proposal from its queue, if any, to the end of this one. */
     void add(Proposal proposal) {
         leave(proposal);
-        proposal.queue = this;
-        proposal.previous = last;
-        if (last == null) {
-            first = proposal;
-        } else {
-            last.next = proposal;
+        if (ends.isDueForCopy()) {
+            ends = ends.copy();
         }
-        last = proposal;
+        proposal.queue = this;
+        proposal.previous = ends.last;
+        if (ends.last == null) {
+            ends.first = proposal;
+        } else {
+            ends.last.next = proposal;
+        }
+        ends.last = proposal;
         size++;
     }
 
@@ -51,12 +53,12 @@ final class ProposalQueue {
             return;
         }
         if (proposal.previous == null) {
-            queue.first = proposal.next;
+            queue.ends.first = proposal.next;
         } else {
             proposal.previous.next = proposal.next;
         }
         if (proposal.next == null) {
-            queue.last = proposal.previous;
+            queue.ends.last = proposal.previous;
         } else {
             proposal.next.previous = proposal.previous;
         }
@@ -68,7 +70,7 @@ final class ProposalQueue {
 
     List<Proposal> toList() {
         List<Proposal> all = new ArrayList<>(size);
-        for (Proposal each = first; each != null; each = each.next) {
+        for (Proposal each = ends.first; each != null; each = each.next) {
             all.add(each);
         }
         return all;

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * IndexFile}, for a very long log.
  */
 public final class EntryIndex {
+    private static final int ENTRIES_PER_SMALL_ARRAY = 16;
+
     private final LiveBytes live;
     private LogPosition base;
     private final EntryLocations locations;
@@ -132,13 +134,21 @@ public final class EntryIndex {
 
     /** Keeps only a range of the unsynced entries. */
     private void retainUnsynced(int from, int until) {
-        if (unsynced == null || from == until) {
+        if (unsynced == null || (from == until && !isReused(unsynced))) {
             unsynced = null;
         } else {
             System.arraycopy(unsynced, from, unsynced, 0, until - from);
             Arrays.fill(unsynced, until - from, unsyncedCount, null);
         }
         unsyncedCount = until - from;
+    }
+
+    /**
+     * A group that writes one entry at a time keeps its array for some entries. G1 would rescan
+     * this object after storing each new array, and the array after each store once it is old.
+     */
+    private boolean isReused(Entry[] array) {
+        return array.length == 1 && lastIndex % ENTRIES_PER_SMALL_ARRAY != 0;
     }
 
     private void dropped(int from, int until) {

@@ -1,0 +1,33 @@
+package dev.lockstep.raft.runtime.loop;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The two ends of a group's linked list, which its owner replaces with a copy now and then.
+ *
+ * <p>G1 rescans 512 bytes for a reference that is stored into an old object, and nothing for one
+ * stored into a young object. With thousands of busy groups, that rescan costs more than the list
+ * operation. An object that is replaced regularly stays young. Without this class, {@link
+ * TaskLists} and the similar copies in the core, 1,000 groups need 14 µs more per write in G1's
+ * threads alone, which is a fifth of all CPU time. Not thread-safe.
+ */
+public final class ListEnds<T> {
+    /** The appends per copy. A group that is too slow to keep it young has few stores to save. */
+    private static final int APPENDS_PER_COPY = 16;
+
+    public @Nullable T first;
+    public @Nullable T last;
+    private int appends;
+
+    /** Counts an append, and returns whether the owner should store a {@link #copy} first. */
+    public boolean isDueForCopy() {
+        return ++appends >= APPENDS_PER_COPY;
+    }
+
+    public ListEnds<T> copy() {
+        ListEnds<T> copy = new ListEnds<>();
+        copy.first = first;
+        copy.last = last;
+        return copy;
+    }
+}
