@@ -94,7 +94,7 @@ final class TransportReceiver implements Transport.Receiver {
         } else if (envelope.message() instanceof AttributesReply reply) {
             loops.first().post(() -> attributes.onReply(envelope.from().node(), reply));
         } else {
-            loops.loopOf(envelope.group()).received(List.of(envelope));
+            loops.loopOf(envelope.group()).received(envelope);
         }
     }
 

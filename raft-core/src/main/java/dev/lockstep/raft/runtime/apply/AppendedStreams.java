@@ -21,9 +21,17 @@ final class AppendedStreams {
 
     private long term;
 
+    /** The result of the last lookup, which serves the rest of a batch. */
+    private Position recent = new Position(0);
+
     /** The highest position of one stream that has been appended in the term, or 0. */
     static final class Position {
+        private final long stream;
         long appended;
+
+        private Position(long stream) {
+            this.stream = stream;
+        }
     }
 
     /** Returns a stream's position, which the caller raises. Stream 0 has none and stays at 0. */
@@ -31,10 +39,12 @@ final class AppendedStreams {
         if (inTerm != term) {
             term = inTerm;
             positions.clear();
+        } else if (recent.stream == stream) {
+            return recent;
         }
         Position position = positions.get(stream);
         if (position == null) {
-            position = new Position();
+            position = new Position(stream);
             if (stream != 0) {
                 positions.put(stream, position);
             }
@@ -42,6 +52,7 @@ final class AppendedStreams {
                 positions.remove(positions.keySet().iterator().next());
             }
         }
+        recent = position;
         return position;
     }
 }

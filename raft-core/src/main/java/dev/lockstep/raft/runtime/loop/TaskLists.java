@@ -58,7 +58,7 @@ public final class TaskLists<T> {
     }
 
     @SuppressWarnings("unchecked") // only append stores tasks
-    private T get(int slot) {
+    public T get(int slot) {
         return (T) Objects.requireNonNull(tasks[slot]);
     }
 

@@ -474,35 +474,46 @@ public final class CoreLoop implements CoreScheduler {
 
     // ---- called by the transport ----
 
-    /** Takes one message, or a run of one sender's forwarded proposals or replies for a group. */
+    /** Takes a run of one sender's forwarded proposals, or of its replies, for one group. */
     public void received(List<Envelope> run) {
-        if (loop.inLoop()) {
-            beginBatch();
-            deliver(run);
-        } else {
-            run.forEach(this::handOver);
-        }
-    }
-
-    /** Passes messages to their group's turn. They are dropped if it is not open on this loop. */
-    private void deliver(List<Envelope> run) {
-        Envelope first = run.get(0);
-        if (run.size() == 1 && failureDetector.received(first.from().node(), first.message())) {
+        if (!loop.inLoop()) {
+            run.forEach(this::received);
             return;
         }
-        GroupTurn turn = owners.get(first.group());
-        if (turn != null && turn.loop() == this) {
+        beginBatch();
+        GroupTurn turn = turnOf(run.get(0));
+        if (turn != null) {
             turn.arrived(run);
         }
     }
 
-    private void handOver(Envelope envelope) {
+    /** Passes a message to its group's turn. It is dropped if that is not open on this loop. */
+    private void deliver(Envelope envelope) {
+        if (!failureDetector.received(envelope.from().node(), envelope.message())) {
+            GroupTurn turn = turnOf(envelope);
+            if (turn != null) {
+                turn.arrived(envelope.from(), envelope.message());
+            }
+        }
+    }
+
+    private @Nullable GroupTurn turnOf(Envelope envelope) {
+        GroupTurn turn = owners.get(envelope.group());
+        return turn != null && turn.loop() == this ? turn : null;
+    }
+
+    public void received(Envelope envelope) {
+        if (loop.inLoop()) {
+            beginBatch();
+            deliver(envelope);
+            return;
+        }
         long bytes = InboundLimiter.bytesOf(envelope.message());
         if (inbound.tryAcquire(envelope.message(), bytes)) {
             postQuietly(
                     () -> {
                         inbound.delivered(envelope.message(), bytes);
-                        deliver(List.of(envelope));
+                        deliver(envelope);
                     });
             if (!inTransportLoop()) {
                 runSoon();

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.spi.EventLoop;
 import org.jspecify.annotations.Nullable;
 
@@ -9,16 +8,16 @@ import org.jspecify.annotations.Nullable;
  * fires early once and is set again. Confined to the core loop.
  */
 final class DeadlineTimer extends GroupTurn.Task implements SharedTimers.Listener {
-    private final CoreDriver driver;
+    private final Housekeeping housekeeping;
     private final CoreLoop loop;
     private long setNanos = Long.MAX_VALUE;
 
     /** Null unless this replica has a timer of its own on the event loop. */
     private EventLoop.@Nullable Cancellation own;
 
-    DeadlineTimer(CoreDriver driver, GroupTurn turn) {
+    DeadlineTimer(Housekeeping housekeeping, GroupTurn turn) {
         super(turn);
-        this.driver = driver;
+        this.housekeeping = housekeeping;
         this.loop = turn.loop();
     }
 
@@ -58,6 +57,6 @@ final class DeadlineTimer extends GroupTurn.Task implements SharedTimers.Listene
     public void perform() {
         setNanos = Long.MAX_VALUE;
         cancel(); // an earlier deadline may have been set since this wakeup was queued
-        driver.step(Event.Wake.INSTANCE);
+        housekeeping.wake();
     }
 }

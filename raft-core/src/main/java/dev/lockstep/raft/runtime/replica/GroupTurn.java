@@ -1,6 +1,8 @@
 package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.message.Heartbeat;
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.TaskLists;
@@ -143,32 +145,46 @@ public final class GroupTurn {
         }
     }
 
-    /** Queues a message or a run for the next turn, as one task. */
-    void arrived(List<Envelope> run) {
+    /** Queues a message for the next turn. Only a heartbeat costs a cache miss on the replica. */
+    void arrived(ReplicaId from, Message message) {
         Replica open = replica;
         if (open == null) {
             return;
         }
-        if (run.get(0).message() instanceof Heartbeat heartbeat) {
+        if (message instanceof Heartbeat heartbeat) {
             open.messages().queued(heartbeat);
         }
         add(
                 new Task(this) {
                     @Override
                     void perform() {
-                        open.messages().receive(run);
+                        open.messages().receive(from, message);
                     }
                 },
                 true);
+    }
+
+    /** Queues a run of forwarded proposals or of their replies for the next turn, as one task. */
+    void arrived(List<Envelope> run) {
+        Replica open = replica;
+        if (open != null) {
+            add(() -> open.messages().receive(run));
+        }
     }
 
     CoreLoop loop() {
         return loop;
     }
 
-    /** Runs one pass of the {@link WorkingSet}. */
+    /** Runs one pass of the {@link WorkingSet}. The last one also reads the queued tasks. */
     long prefetch(int pass) {
-        return workingSet == null ? 0 : workingSet.prefetch(pass);
+        long sum = workingSet == null ? 0 : workingSet.prefetch(pass);
+        if (pass == WorkingSet.PASSES - 1) {
+            for (int slot = first; slot != TaskLists.NONE; slot = loop.tasks().next(slot)) {
+                sum += loop.tasks().get(slot).turn == this ? 1 : 0;
+            }
+        }
+        return sum;
     }
 
     /** Prepares the prefetch of later turns, while the replica's objects are in the cache. */

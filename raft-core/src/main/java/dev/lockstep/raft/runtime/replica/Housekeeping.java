@@ -51,10 +51,15 @@ final class Housekeeping {
         this.publisher = publisher;
     }
 
+    /** Handles the replica's timer. */
+    void wake() {
+        probePeers(driver.nowNanos());
+        driver.step(Event.Wake.INSTANCE);
+    }
+
     /** Does what may step the core. Called before the turn's effects run. */
     void tick(long now) {
         long logMillis = followLogTime(now, driver.wallMillis());
-        probePeers(now);
         reportBusy(now);
         duties.tick(now, logMillis);
     }

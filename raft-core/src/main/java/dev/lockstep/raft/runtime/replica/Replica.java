@@ -193,7 +193,7 @@ public final class Replica {
                         duties,
                         publisher,
                         meter);
-        timer = new DeadlineTimer(driver, turn);
+        timer = new DeadlineTimer(housekeeping, turn);
     }
 
     private @Nullable ComparisonSchedule compareWith(

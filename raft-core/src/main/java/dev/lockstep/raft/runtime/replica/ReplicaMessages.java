@@ -98,32 +98,36 @@ final class ReplicaMessages {
                 && newestRound >= heartbeat.round();
     }
 
-    /** Handles a message or a run. Forwarded proposals are one batch for the core. */
+    /** Handles one sender's forwarded proposals, which are one batch, or its replies. */
     void receive(List<Envelope> run) {
         Envelope first = run.get(0);
-        if (!(first.message() instanceof ForwardProposal)) {
-            for (int i = 0; i < run.size(); i++) {
-                receive(first.from(), run.get(i).message());
+        if (first.message() instanceof ForwardProposal) {
+            receive(first.from(), first.message());
+            for (int i = 1; i < run.size(); i++) {
+                onForward(first.from(), (ForwardProposal) run.get(i).message());
             }
-            return;
+        } else {
+            run.forEach(each -> receive(each.from(), each.message()));
         }
-        driver.quiescence().applyPendingSuspicion();
-        driver.step(new Event.Received(first.from(), first.message()));
+    }
+
+    private void onForward(ReplicaId from, ForwardProposal forward) {
         try {
-            for (Envelope each : run) {
-                requests.onForward(each.from(), (ForwardProposal) each.message());
-            }
+            requests.onForward(from, forward);
         } catch (Throwable e) {
             driver.haltOnBug(e);
         }
     }
 
-    private void receive(ReplicaId from, Message message) {
+    void receive(ReplicaId from, Message message) {
         if (message instanceof Heartbeat heartbeat && isSuperseded(heartbeat)) {
             return;
         }
         driver.quiescence().applyPendingSuspicion();
-        if (message instanceof ProposalReply reply) {
+        if (message instanceof ForwardProposal forward) {
+            deliver(from, message);
+            onForward(from, forward);
+        } else if (message instanceof ProposalReply reply) {
             if (requests.awaits(reply) || !admin.onReply(from, reply)) {
                 requests.onReply(from, reply);
             }

@@ -40,7 +40,8 @@ final class WorkingSet {
                     CommandTracker DurabilityTracker CorruptEntries CommitQueue IndexQueue
                     Compaction PersistBuilder SnapshotCatalog SnapshotTaker SnapshotInterval
                     LogRetention MembershipNotifier HistoryGuard Follower ElectionTimer
-                    AppendHandler GroupTurn ReplicaId UUID long[]
+                    AppendHandler NonMemberAnnouncer ElectionBackoff Founding At Membership
+                    Housekeeping StatusPublisher ReplicaId UUID long[]
                     """);
 
     /** The further classes of a leader's turn. */
@@ -48,12 +49,12 @@ final class WorkingSet {
             namesIn(
                     """
                     Leader ProgressTracker Progress RetransmissionTimeout Reconfiguration ReadQueue
-                    ReadHandler WitnessReplication Replicator LeaderQuiescence At Membership
+                    ReadHandler WitnessReplication Replicator LeaderQuiescence
                     ProposalGate ProposalAppender ProposalMemory ProposalValidator ProposalQueue
                     ProposalList ProposalOrder ProposalStream Forwarder ForwardedProposals
-                    HeldForwards AppendedStreams ApplyWindow ApplyLoad CostEstimate ResultSize
+                    HeldForwards AppendedStreams Position ApplyWindow ApplyLoad CostEstimate ResultSize
                     AdmissionControl DrainRate PendingBytes GroupLifecycle CommandScheduler
-                    DeferralTimer
+                    DeferralTimer SessionExpiry ProposalInbox
                     """);
 
     private static final int REFERENCES_PER_CACHE_LINE = 16;

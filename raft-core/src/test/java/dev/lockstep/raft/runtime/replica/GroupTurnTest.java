@@ -129,11 +129,10 @@ class GroupTurnTest {
         loop.runAll();
         waits.clear();
         measured.received(
-                List.of(
-                        new Envelope(
-                                0,
-                                new ReplicaId(NodeId.of("n2"), new UUID(2, 2)),
-                                new HostQuestion(List.of()))));
+                new Envelope(
+                        0,
+                        new ReplicaId(NodeId.of("n2"), new UUID(2, 2)),
+                        new HostQuestion(List.of())));
         now.set(130);
         measured.post(() -> {});
         now.set(137);
