@@ -36,9 +36,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica's protocol as a pure state machine: {@link #step} takes events and {@link
- * #drainEffects} emits effects. It has no thread, clock or I/O, so the same seed and the same timed
- * events give the same effects.
+ * One replica's protocol as a pure state machine: {@link #step} takes events, {@link #propose}
+ * appends commands, and {@link #drainEffects} emits the effects of both. It has no thread, clock or
+ * I/O, so the same seed and the same timed inputs give the same effects.
  *
  * <p>This class only dispatches. {@link RaftState} holds the components that outlive a role, {@link
  * RoleManager} holds the current role, and {@link MessageDispatcher} routes messages.

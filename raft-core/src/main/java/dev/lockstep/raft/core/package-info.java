@@ -4,7 +4,8 @@
  *
  * <p>Each sub-package uses only those before it: {@code event}, {@code state}, {@code log}, {@code
  * progress}, {@code snapshot}, {@code replication}, {@code read}, {@code membership}, {@code
- * election}, {@code divergence}, {@code role}. Section numbers refer to Ongaro's dissertation.
+ * election}, {@code divergence}, {@code autopilot}, {@code role}. Section numbers refer to Ongaro's
+ * dissertation.
  */
 @NullMarked
 package dev.lockstep.raft.core;

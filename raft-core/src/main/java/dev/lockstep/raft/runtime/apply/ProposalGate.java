@@ -26,6 +26,10 @@ import org.jspecify.annotations.Nullable;
  * {@link ApplyWindow} are held outside the log, where they can still be rejected with a definite
  * outcome. Local and forwarded proposals form one queue in order of arrival.
  *
+ * <p>Local proposals wait in {@link Proposals} until the drain calls {@link #offer}. A leader then
+ * gives them to {@link ProposalAppender}, and a follower to {@link Forwarder}. Forwarded proposals
+ * enter by {@link #receive} before the drain, and are appended at once unless they must be held.
+ *
  * <p>The last proposal is rejected as soon as the queue is expected to take too long. The first is
  * rejected when its deadline is near, in case that estimate was missing or wrong. A forwarded
  * proposal carries no deadline and gets this host's timeout.

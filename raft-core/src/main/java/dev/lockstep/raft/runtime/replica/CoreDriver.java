@@ -19,8 +19,9 @@ import java.util.List;
 import org.slf4j.Logger;
 
 /**
- * Delivers events to one core, with the time and with the timer events that are due. Every part of
- * a replica reaches the core through this class. Confined to the core loop unless noted.
+ * Delivers events to one core, with the time and with the timer events that are due. Every event
+ * passes through this class; the parts of a replica read the core, append proposals and drain
+ * effects directly. Confined to the core loop unless noted.
  */
 final class CoreDriver {
     private static final Logger LOG = Loggers.of(CoreDriver.class);

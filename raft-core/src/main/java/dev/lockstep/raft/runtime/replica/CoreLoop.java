@@ -474,7 +474,10 @@ public final class CoreLoop implements CoreScheduler {
 
     // ---- called by the transport ----
 
-    /** Takes a run of one sender's forwarded proposals, or of its replies, for one group. */
+    /**
+     * Takes a run of one sender's forwarded proposals, or of its replies, for one group. The run
+     * stays one task only on the transport's own loop; other loops get its messages one by one.
+     */
     public void received(List<Envelope> run) {
         if (!loop.inLoop()) {
             run.forEach(this::received);

@@ -296,7 +296,7 @@ final class ReplicaRequests {
 
     // ---- the phases of a drain, in order ----
 
-    /** Completes the proposals whose results have arrived since the last drain. */
+    /** Hands the results that the leader has returned in this turn to the completion loop. */
     void deliverResults() {
         proposals.deliverResults();
     }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Loads the long-lived objects that a replica's turn uses into the CPU's cache. With 1,000 busy
  * groups, throughput is 16% lower without it.
  *
- * <p>A group has then left the cache when its loop returns to it, and the turn would wait for
+ * <p>Among so many, a group has left the cache when its loop returns, and its turn would wait for
  * dozens of cache misses, one after another. Java has no prefetch instruction, but the CPU overlaps
  * the misses of a short loop that only reads. The objects are therefore listed in one array. They
  * are found by reflection, so that no other class, and above all no core, knows of this.

@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
  * first outcome wins.
  */
 public interface Completion {
-    /** Reports that the command was applied. Called on an apply thread or the completion loop. */
+    /**
+     * Reports that the command was applied. Called on an apply thread or the completion loop, or on
+     * the core loop for an urgent command that was forwarded.
+     */
     void done(long index, Payload result);
 
     /** Reports that the command has not taken effect and never will. */

@@ -6,8 +6,8 @@ import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The results that a leader has returned in one turn. The core loop fills the batch and then hands
- * it to the completion loop, which is therefore woken once for all of them.
+ * The results that a follower has received from its leader in one turn. The core loop fills the
+ * batch and then hands it to the completion loop, which is therefore woken once for all of them.
  */
 final class ResultBatch implements Runnable {
     private final ObjIntConsumer<Runnable> completionLoop;
