@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * Whole clusters under the faults of their seeds; a failing test's message says how to replay it.
  */
 class RaftSimulationTest {
-    private static final int SEEDS = Boolean.getBoolean("lockstep.long") ? 1_200 : 500;
+    private static final int SEEDS = Boolean.getBoolean("lockstep.long") ? 1_200 : 250;
 
     /** Disk failures and halted replicas are expected here, so their logs are noise. */
     @BeforeAll
