@@ -105,8 +105,8 @@ public interface LogStore extends AutoCloseable {
     void append(ReplicaWrite write) throws IOException;
 
     /**
-     * Announces writes that are likely to be appended next. The host does not call this, so a store
-     * need not implement it.
+     * Announces writes that are likely to be appended next. With many groups, a store can use this
+     * to load their state into the CPU's cache. It must change nothing, and must not keep the list.
      */
     default void prefetch(List<ReplicaWrite> writes) {}
 

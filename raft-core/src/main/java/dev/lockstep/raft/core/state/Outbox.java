@@ -110,7 +110,7 @@ public final class Outbox {
         Effect[] draining = effects.toArray(new Effect[0]);
         effects.clear();
         if (++drains % DRAINS_PER_LIST == 0) {
-            effects = new ArrayList<>();
+            effects = new ArrayList<>(draining.length);
         }
         boolean wasHalted = halted;
         for (int i = 0; i < draining.length && halted == wasHalted; i++) {

@@ -7,8 +7,10 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.model.WrittenLog;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
+import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.FlightRecorder;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
@@ -24,6 +26,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Makes the writes of all groups durable, in order, on the log loop. Writes that arrive during one
@@ -35,6 +38,11 @@ import org.jspecify.annotations.Nullable;
  * that is exhausted too, they wait here while the writer polls for free space.
  */
 public final class GroupCommitWriter {
+    private static final Logger LOG = Loggers.of(GroupCommitWriter.class);
+
+    /** The logs of this many groups fit a second-level cache. */
+    private static final int PREFETCHED_JOBS = 32;
+
     private final LogStore store;
     private final EventLoop logLoop;
     private final Clock clock;
@@ -374,7 +382,11 @@ public final class GroupCommitWriter {
         long limit = store.bytesPerSync();
         long bytes = 0;
         blockedOnSpace = false;
+        int jobs = 0;
         for (Job job = waiting.peek(); job != null && bytes < limit; job = waiting.peek()) {
+            if (jobs++ % PREFETCHED_JOBS == 0 && waiting.size() >= PREFETCHED_JOBS) {
+                prefetchWaiting();
+            }
             if (job.seenRefusals() == job.lane().refusals) {
                 try {
                     store.append(job.write());
@@ -398,6 +410,14 @@ public final class GroupCommitWriter {
                 }
             }
             waiting.remove();
+        }
+    }
+
+    private void prefetchWaiting() {
+        try {
+            store.prefetch(waiting.stream().limit(PREFETCHED_JOBS).map(Job::write).toList());
+        } catch (RuntimeException e) { // nothing was written, so the log is unharmed
+            Throwables.log(LOG, "{} failed to prefetch", store.getClass().getName(), e);
         }
     }
 

@@ -440,15 +440,10 @@ public final class CoreLoop implements CoreScheduler {
         }
         unflushed = false;
         try {
-            boolean prefetches = due.size() >= MANY_GROUPS && isBusy(clock.nanoTime());
-            for (int i = 0; i < due.size(); i++) {
-                if (prefetches && i % MANY_GROUPS == 0) {
-                    prefetch(i, Math.min(due.size(), i + MANY_GROUPS));
-                }
-                due.get(i).run();
-                if (prefetches) {
-                    due.get(i).updateWorkingSet();
-                }
+            boolean isCrowded = due.size() >= MANY_GROUPS && isBusy(clock.nanoTime());
+            for (int from = 0, until; from < due.size(); from = until) {
+                until = Math.min(due.size(), from + (isCrowded ? MANY_GROUPS : 1));
+                runTurns(from, until, isCrowded);
             }
         } finally {
             applyWakeups.flush();
@@ -463,12 +458,21 @@ public final class CoreLoop implements CoreScheduler {
         endBatch(taken);
     }
 
-    /** Loads the objects of the next turns into the CPU's cache, so that their misses overlap. */
-    private void prefetch(int from, int until) {
-        for (int pass = 0; pass < WorkingSet.PASSES; pass++) {
+    /**
+     * Runs a few turns together. Their objects are loaded first, so that the cache misses overlap.
+     * The code of their tasks then fits the instruction cache, and so does that of their drains.
+     */
+    private void runTurns(int from, int until, boolean prefetches) {
+        for (int pass = 0; prefetches && pass < WorkingSet.PASSES; pass++) {
             for (int i = from; i < until; i++) {
                 prefetched += due.get(i).prefetch(pass);
             }
+        }
+        for (int i = from; i < until; i++) {
+            due.get(i).runTasks();
+        }
+        for (int i = from; i < until; i++) {
+            due.get(i).endTurn();
         }
     }
 

@@ -179,7 +179,10 @@ public final class GroupTurn {
     /** Runs one pass of the {@link WorkingSet}. The last one also reads the queued tasks. */
     long prefetch(int pass) {
         long sum = workingSet == null ? 0 : workingSet.prefetch(pass);
-        if (pass == WorkingSet.PASSES - 1) {
+        if (pass == WorkingSet.PASSES - 1 && replica != null) {
+            if (workingSet == null || workingSet.isOutdated(replica.leads())) {
+                workingSet = new WorkingSet(replica, replica.leads());
+            }
             for (int slot = first; slot != TaskLists.NONE; slot = loop.tasks().next(slot)) {
                 sum += loop.tasks().get(slot).turn == this ? 1 : 0;
             }
@@ -187,20 +190,8 @@ public final class GroupTurn {
         return sum;
     }
 
-    /** Prepares the prefetch of later turns, while the replica's objects are in the cache. */
-    void updateWorkingSet() {
-        if (replica != null && (workingSet == null || workingSet.isOutdated(replica.leads()))) {
-            workingSet = new WorkingSet(replica, replica.leads());
-        }
-    }
-
-    /** Runs a scheduled turn: the tasks, and then the replica's drain. */
-    void run() {
-        runTasks();
-        endTurn();
-    }
-
-    private void runTasks() {
+    /** Starts the turn. The core loop calls this and {@link #endTurn} once per scheduled turn. */
+    void runTasks() {
         runsTasks = true;
         TaskLists<Task> tasks = loop.tasks();
         while (first != TaskLists.NONE) {
@@ -216,9 +207,13 @@ public final class GroupTurn {
             }
         }
         runsTasks = false;
+        if (replica != null) {
+            replica.memory().chargeEntries(); // other groups may append before this turn ends
+        }
     }
 
-    private void endTurn() {
+    /** Drains the effects of the tasks. */
+    void endTurn() {
         Replica open = replica;
         if (open != null) {
             try {

@@ -109,6 +109,9 @@ final class ReplicaMemory extends EntryCacheLimiter.Account {
 
     /** Updates the charges for the entries that cannot be evicted or are being applied. */
     void chargeEntries() {
+        if (closed) {
+            return;
+        }
         pinned.set(core.pinnedBytes());
         if (nextEntry != null && core.applyingBytes() > 0) {
             dispatched(nextEntry);

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.runtime.replica;
 
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.runtime.loop.ListEnds;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -11,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Loads the long-lived objects that a replica's turn uses into the CPU's cache. With 1,000 busy
- * groups, throughput is 16% lower without it.
+ * groups, throughput is 26% lower without prefetching.
  *
  * <p>Among so many, a group has left the cache when its loop returns, and its turn would wait for
  * dozens of cache misses, one after another. Java has no prefetch instruction, but the CPU overlaps
@@ -23,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class WorkingSet {
     /** The passes of {@link #prefetch}. Each reads what the one before has made reachable. */
-    static final int PASSES = 3;
+    static final int PASSES = 4;
 
     /** The classes that every turn uses. */
     static final Set<String> ALWAYS =
@@ -80,7 +82,10 @@ final class WorkingSet {
                 }
             };
 
+    /** The objects, and then an owner and its field for each short-lived list or array. */
     private final Object[] objects;
+
+    private final int longLived;
     private final boolean leads;
     private int turns;
 
@@ -88,7 +93,10 @@ final class WorkingSet {
     WorkingSet(Object replica, boolean leads) {
         this.leads = leads;
         List<Object> found = new ArrayList<>();
-        collect(replica, found, Collections.newSetFromMap(new IdentityHashMap<>()));
+        List<Object> fields = new ArrayList<>();
+        collect(replica, Collections.newSetFromMap(new IdentityHashMap<>()), found, fields);
+        this.longLived = found.size();
+        found.addAll(fields);
         this.objects = found.toArray();
     }
 
@@ -96,7 +104,8 @@ final class WorkingSet {
         return Set.of(text.strip().split("\\s+"));
     }
 
-    private void collect(@Nullable Object object, List<Object> found, Set<Object> seen) {
+    private void collect(
+            @Nullable Object object, Set<Object> seen, List<Object> found, List<Object> fields) {
         if (object == null || !isNamed(object) || !seen.add(object)) {
             return;
         }
@@ -104,14 +113,16 @@ final class WorkingSet {
         for (Field field : FIELDS.get(object.getClass())) {
             Object value = valueOf(field, object);
             // Only the core's lists are sure to be confined to this thread.
-            if (value instanceof List<?> list && object.getClass().getName().contains(".core.")) {
-                if (!list.isEmpty() && isNamed(list.get(0))) {
-                    found.add(list);
-                    list.forEach(element -> collect(element, found, seen));
-                }
-            } else {
-                collect(value, found, seen);
+            boolean isCore = object.getClass().getName().contains(".core.");
+            if (value instanceof ListEnds
+                    || value instanceof Entry[]
+                    || (isCore && value instanceof List)) {
+                Collections.addAll(fields, object, field);
             }
+            if (isCore && value instanceof List<?> list) {
+                list.forEach(element -> collect(element, seen, found, fields));
+            }
+            collect(value, seen, found, fields);
         }
     }
 
@@ -129,7 +140,7 @@ final class WorkingSet {
     }
 
     List<Object> objects() {
-        return List.of(objects);
+        return List.of(objects).subList(0, longLived);
     }
 
     /** Counts a turn, and returns whether the list must be made again. */
@@ -137,7 +148,7 @@ final class WorkingSet {
         return leadsNow != leads || ++turns == TURNS_PER_LIST;
     }
 
-    /** Reads the array, its elements or the objects, and returns a meaningless sum. */
+    /** Reads the array, its elements, the objects or their lists, and returns a meaningless sum. */
     long prefetch(int pass) {
         long sum = objects.length;
         if (pass == 1) {
@@ -145,8 +156,12 @@ final class WorkingSet {
                 sum += objects[i] == this ? 1 : 0;
             }
         } else if (pass == 2) {
-            for (Object each : objects) {
-                sum += each instanceof String ? 1 : 0; // reads the object's header
+            for (int i = 0; i < longLived; i++) {
+                sum += objects[i] instanceof String ? 1 : 0; // reads the object's header
+            }
+        } else if (pass == 3) {
+            for (int i = longLived; i < objects.length; i += 2) {
+                sum += valueOf((Field) objects[i + 1], objects[i]) instanceof String ? 1 : 0;
             }
         }
         return sum;

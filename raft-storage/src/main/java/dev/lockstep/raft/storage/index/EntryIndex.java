@@ -394,4 +394,12 @@ public final class EntryIndex {
                                         unsynced, stored - firstUnsynced, end - firstUnsynced));
         return selection(first, stored, tail);
     }
+
+    /** Reads what an append uses, in two levels and without the lock. Returns a meaningless sum. */
+    public long prefetch(int level) {
+        Entry[] entries = unsynced;
+        return level == 0
+                ? locations.prefetch(0)
+                : locations.prefetch(count) + (entries == null ? 0 : entries.length);
+    }
 }

@@ -126,4 +126,10 @@ final class EntryLocations {
     private int offsetOf(int i) {
         return (start + i) % PAGE_ENTRIES;
     }
+
+    /** Reads the place of an element that is about to be appended. Needs no lock. */
+    long prefetch(int i) {
+        IndexPage page = tail;
+        return page == null ? 0 : page.prefetch(offsetOf(i));
+    }
 }

@@ -121,4 +121,13 @@ final class IndexPage {
             slot = null;
         }
     }
+
+    /** Reads an element, if it is on the heap. Needs no lock. */
+    long prefetch(int at) {
+        long[] somePlaces = places;
+        int[] someLengths = lengths;
+        return at < somePlaces.length && at < someLengths.length
+                ? somePlaces[at] + someLengths[at]
+                : 0;
+    }
 }

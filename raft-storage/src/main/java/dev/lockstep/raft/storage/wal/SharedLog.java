@@ -65,6 +65,7 @@ public final class SharedLog implements LogStore {
     private final FailStopGuard guard;
     private final SpaceReclaimer reclaimer;
     private final ReplicaAppender appender;
+    private final AppendPrefetcher prefetcher = new AppendPrefetcher();
     private final ReplicaLifecycle lifecycle;
 
     SharedLog(
@@ -190,6 +191,11 @@ public final class SharedLog implements LogStore {
         WriteValidator.check(replica, write);
         guard.change(() -> appender.append(replica, write));
         reclaimer.appended(replica);
+    }
+
+    @Override
+    public void prefetch(List<ReplicaWrite> writes) {
+        prefetcher.prefetch(replicas, writes);
     }
 
     @Override

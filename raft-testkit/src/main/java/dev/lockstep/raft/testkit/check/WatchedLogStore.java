@@ -49,6 +49,11 @@ final class WatchedLogStore implements LogStore {
     }
 
     @Override
+    public void prefetch(List<ReplicaWrite> writes) {
+        store.prefetch(writes);
+    }
+
+    @Override
     public HostIdentity identity() {
         return store.identity();
     }
