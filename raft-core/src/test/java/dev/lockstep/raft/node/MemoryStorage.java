@@ -33,7 +33,7 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** A disk in memory that outlives the hosts which open it, for tests of the runtime. */
-final class MemoryStorage implements Storage {
+public final class MemoryStorage implements Storage {
     private final Map<GroupId, Kept> groups = new HashMap<>();
 
     /** Snapshots, which are as durable as the log. */

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Adds each command to a sum, which is not idempotent, and counts the commands that it applied. */
-class SumMachine implements StateMachine {
+public class SumMachine implements StateMachine {
     final AtomicLong applied = new AtomicLong();
     long sum;
 

@@ -238,8 +238,10 @@ public final class Replica {
                 : "unannounced " + core.role();
         snapshotInTurn(now);
         applyTracker.start(memory.awaitsStateMachine(), applier.publishesEvents(), now);
-        requests.runReads(applyTracker.submittedIndex());
         failIfHalted();
+        if (!core.isDistrusted()) { // or the reads wait until the fault is reported, and then fail
+            requests.runReads(applyTracker.submittedIndex());
+        }
         updateView();
         if (meter != null) {
             meter.drained(requests.lastAppendedIndex(), core.commitIndex(), now);
