@@ -74,7 +74,8 @@ final class LeaderDuties {
      */
     void runSchedule(long now) {
         if (scheduler != null) {
-            scheduler.drain(now, logTime.advance(now, driver.wallMillis()));
+            // Only reads the clock: advancing it at a time before the newest entry makes it jump.
+            scheduler.drain(now, logTime.clock().millisAt(now));
         }
     }
 
