@@ -190,6 +190,11 @@ public final class GroupTurn {
         return sum;
     }
 
+    /** Frees the list, and the arrays that the replica has replaced since it was made. */
+    void forgetWorkingSet() {
+        workingSet = null;
+    }
+
     /** Starts the turn. The core loop calls this and {@link #endTurn} once per scheduled turn. */
     void runTasks() {
         runsTasks = true;

@@ -69,6 +69,9 @@ final class Housekeeping {
         publisher.runsOnWitness(core.runsOnWitness());
         boolean isEstablished = publishLeadership();
         driver.quiescence().update(); // the core may have halted during the drain
+        if (core.isQuiescent()) {
+            handle.turn().forgetWorkingSet();
+        }
         if (core.slowdown() > 1) {
             driver.updateSlowdown(now); // timers return to normal as soon as the peers do
         }
