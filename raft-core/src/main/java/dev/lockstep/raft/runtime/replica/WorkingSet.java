@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,7 +70,7 @@ final class WorkingSet {
                 @Override
                 protected List<Field> computeValue(Class<?> type) {
                     List<Field> fields = new ArrayList<>();
-                    if (type.getName().startsWith("dev.lockstep.")) {
+                    if (isOwn(type)) {
                         for (Field field : type.getDeclaredFields()) {
                             if (!field.getType().isPrimitive()
                                     && !Modifier.isStatic(field.getModifiers())
@@ -127,8 +128,16 @@ final class WorkingSet {
     }
 
     private boolean isNamed(Object object) {
-        String name = object.getClass().getSimpleName();
+        Class<?> type = object.getClass();
+        if (!isOwn(type) && type != UUID.class && type != long[].class) {
+            return false; // getSimpleName can throw for an application's shrunk or generated class
+        }
+        String name = type.getSimpleName();
         return ALWAYS.contains(name) || (leads && LEADING.contains(name));
+    }
+
+    private static boolean isOwn(Class<?> type) {
+        return type.getName().startsWith("dev.lockstep.");
     }
 
     private static @Nullable Object valueOf(Field field, Object owner) {
