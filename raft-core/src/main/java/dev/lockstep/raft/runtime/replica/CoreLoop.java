@@ -478,16 +478,37 @@ public final class CoreLoop implements CoreScheduler {
 
     // ---- called by the transport ----
 
-    /**
-     * Takes a run of one sender's forwarded proposals, or of its replies, for one group. The run
-     * stays one task only on the transport's own loop; other loops get its messages one by one.
-     */
+    public void received(Envelope envelope) {
+        if (loop.inLoop()) {
+            beginBatch();
+            deliver(envelope);
+        } else if (tryAcquire(envelope)) {
+            handOver(
+                    () -> {
+                        release(envelope);
+                        deliver(envelope);
+                    });
+        }
+    }
+
+    /** Takes a run of one sender's forwarded proposals, or of its replies, for one group. */
     public void received(List<Envelope> run) {
-        if (!loop.inLoop()) {
-            run.forEach(this::received);
+        if (loop.inLoop()) {
+            beginBatch();
+            deliver(run);
             return;
         }
-        beginBatch();
+        List<Envelope> accepted = run.stream().filter(this::tryAcquire).toList();
+        if (!accepted.isEmpty()) {
+            handOver(
+                    () -> {
+                        accepted.forEach(this::release);
+                        deliver(accepted);
+                    });
+        }
+    }
+
+    private void deliver(List<Envelope> run) {
         GroupTurn turn = turnOf(run.get(0));
         if (turn != null) {
             turn.arrived(run);
@@ -509,31 +530,30 @@ public final class CoreLoop implements CoreScheduler {
         return turn != null && turn.loop() == this ? turn : null;
     }
 
-    public void received(Envelope envelope) {
-        if (loop.inLoop()) {
-            beginBatch();
-            deliver(envelope);
-            return;
+    /** Charges a message that must wait for this loop, or drops it and returns false. */
+    private boolean tryAcquire(Envelope envelope) {
+        if (inbound.tryAcquire(envelope.message(), InboundLimiter.bytesOf(envelope.message()))) {
+            return true;
         }
-        long bytes = InboundLimiter.bytesOf(envelope.message());
-        if (inbound.tryAcquire(envelope.message(), bytes)) {
-            postQuietly(
-                    () -> {
-                        inbound.delivered(envelope.message(), bytes);
-                        deliver(envelope);
-                    });
-            if (!inTransportLoop()) {
-                runSoon();
-            } else if (!hasUnannouncedMessages) {
-                hasUnannouncedMessages = true; // one wakeup and one batch for the whole read
-            }
+        LOG.debug(
+                "Loop {} is overloaded; dropped {} from {} for group key {}",
+                name,
+                envelope.message().getClass().getSimpleName(),
+                envelope.from(),
+                envelope.group());
+        return false;
+    }
+
+    private void release(Envelope envelope) {
+        inbound.delivered(envelope.message(), InboundLimiter.bytesOf(envelope.message()));
+    }
+
+    private void handOver(Runnable delivery) {
+        postQuietly(delivery);
+        if (inTransportLoop()) {
+            hasUnannouncedMessages = true; // one wakeup and one batch for the whole read
         } else {
-            LOG.debug(
-                    "Loop {} is overloaded; dropped {} from {} for group key {}",
-                    name,
-                    envelope.message().getClass().getSimpleName(),
-                    envelope.from(),
-                    envelope.group());
+            runSoon();
         }
     }
 
