@@ -473,6 +473,9 @@ public final class CoreLoop implements CoreScheduler {
         }
         for (int i = from; i < until; i++) {
             due.get(i).endTurn();
+            if (prefetches) {
+                due.get(i).listWorkingSet();
+            }
         }
     }
 

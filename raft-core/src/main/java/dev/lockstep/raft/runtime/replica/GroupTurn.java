@@ -179,10 +179,7 @@ public final class GroupTurn {
     /** Runs one pass of the {@link WorkingSet}. The last one also reads the queued tasks. */
     long prefetch(int pass) {
         long sum = workingSet == null ? 0 : workingSet.prefetch(pass);
-        if (pass == WorkingSet.PASSES - 1 && replica != null) {
-            if (workingSet == null || workingSet.isOutdated(replica.leads())) {
-                workingSet = new WorkingSet(replica, replica.leads());
-            }
+        if (pass == WorkingSet.PASSES - 1) {
             for (int slot = first; slot != TaskLists.NONE; slot = loop.tasks().next(slot)) {
                 sum += loop.tasks().get(slot).turn == this ? 1 : 0;
             }
@@ -190,7 +187,14 @@ public final class GroupTurn {
         return sum;
     }
 
-    /** Frees the list, and the arrays that the replica has replaced since it was made. */
+    /** Prepares the prefetch of later turns. Called after a turn on a busy loop. */
+    void listWorkingSet() {
+        if (workingSet == null && replica != null && !replica.core().isQuiescent()) {
+            workingSet = new WorkingSet(replica, replica.leads());
+        }
+    }
+
+    /** Frees the list, because the replica is idle or has another role. */
     void forgetWorkingSet() {
         workingSet = null;
     }

@@ -163,6 +163,7 @@ final class ReplicaEffects implements Effect.Runner {
         }
         driver.announced().changed(role, effect.term(), leader);
         driver.tickDue(true);
+        handle.turn().forgetWorkingSet();
         duties.roleChanged(role == Role.LEADER, effect.term());
         requests.leaderChanged(leader, effect.term());
         publisher.roleChanged(role, effect.term(), leader);

@@ -1,7 +1,5 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.model.Entry;
-import dev.lockstep.raft.runtime.loop.ListEnds;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -26,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class WorkingSet {
     /** The passes of {@link #prefetch}. Each reads what the one before has made reachable. */
-    static final int PASSES = 4;
+    static final int PASSES = 3;
 
     /** The classes that every turn uses. */
     static final Set<String> ALWAYS =
@@ -44,7 +42,7 @@ final class WorkingSet {
                     Compaction PersistBuilder SnapshotCatalog SnapshotTaker SnapshotInterval
                     LogRetention MembershipNotifier HistoryGuard Follower ElectionTimer
                     AppendHandler NonMemberAnnouncer ElectionBackoff Founding At Membership
-                    Housekeeping StatusPublisher ReplicaId UUID long[]
+                    Housekeeping StatusPublisher ReplicaId UUID
                     """);
 
     /** The further classes of a leader's turn. */
@@ -61,9 +59,6 @@ final class WorkingSet {
                     """);
 
     private static final int REFERENCES_PER_CACHE_LINE = 16;
-
-    /** The replica's parts change over time, so a list lasts for this many turns. */
-    private static final int TURNS_PER_LIST = 1024;
 
     private static final ClassValue<List<Field>> FIELDS =
             new ClassValue<>() {
@@ -83,21 +78,14 @@ final class WorkingSet {
                 }
             };
 
-    /** The objects, and then an owner and its field for each short-lived list or array. */
     private final Object[] objects;
-
-    private final int longLived;
     private final boolean leads;
-    private int turns;
 
     /** Lists a replica's objects. Called on its core loop. */
     WorkingSet(Object replica, boolean leads) {
         this.leads = leads;
         List<Object> found = new ArrayList<>();
-        List<Object> fields = new ArrayList<>();
-        collect(replica, Collections.newSetFromMap(new IdentityHashMap<>()), found, fields);
-        this.longLived = found.size();
-        found.addAll(fields);
+        collect(replica, Collections.newSetFromMap(new IdentityHashMap<>()), found);
         this.objects = found.toArray();
     }
 
@@ -105,8 +93,7 @@ final class WorkingSet {
         return Set.of(text.strip().split("\\s+"));
     }
 
-    private void collect(
-            @Nullable Object object, Set<Object> seen, List<Object> found, List<Object> fields) {
+    private void collect(@Nullable Object object, Set<Object> seen, List<Object> found) {
         if (object == null || !isNamed(object) || !seen.add(object)) {
             return;
         }
@@ -114,22 +101,19 @@ final class WorkingSet {
         for (Field field : FIELDS.get(object.getClass())) {
             Object value = valueOf(field, object);
             // Only the core's lists are sure to be confined to this thread.
-            boolean isCore = object.getClass().getName().contains(".core.");
-            if (value instanceof ListEnds
-                    || value instanceof Entry[]
-                    || (isCore && value instanceof List)) {
-                Collections.addAll(fields, object, field);
+            if (value instanceof List<?> list && object.getClass().getName().contains(".core.")) {
+                list.forEach(element -> collect(element, seen, found));
             }
-            if (isCore && value instanceof List<?> list) {
-                list.forEach(element -> collect(element, seen, found, fields));
-            }
-            collect(value, seen, found, fields);
+            collect(value, seen, found);
         }
     }
 
     private boolean isNamed(Object object) {
+        if (object instanceof long[] array) {
+            return array.length <= REFERENCES_PER_CACHE_LINE; // a large one may be replaced soon
+        }
         Class<?> type = object.getClass();
-        if (!isOwn(type) && type != UUID.class && type != long[].class) {
+        if (!isOwn(type) && type != UUID.class) {
             return false; // getSimpleName can throw for an application's shrunk or generated class
         }
         String name = type.getSimpleName();
@@ -149,15 +133,10 @@ final class WorkingSet {
     }
 
     List<Object> objects() {
-        return List.of(objects).subList(0, longLived);
+        return List.of(objects);
     }
 
-    /** Counts a turn, and returns whether the list must be made again. */
-    boolean isOutdated(boolean leadsNow) {
-        return leadsNow != leads || ++turns == TURNS_PER_LIST;
-    }
-
-    /** Reads the array, its elements, the objects or their lists, and returns a meaningless sum. */
+    /** Reads the array, its elements or the objects, and returns a meaningless sum. */
     long prefetch(int pass) {
         long sum = objects.length;
         if (pass == 1) {
@@ -165,12 +144,8 @@ final class WorkingSet {
                 sum += objects[i] == this ? 1 : 0;
             }
         } else if (pass == 2) {
-            for (int i = 0; i < longLived; i++) {
-                sum += objects[i] instanceof String ? 1 : 0; // reads the object's header
-            }
-        } else if (pass == 3) {
-            for (int i = longLived; i < objects.length; i += 2) {
-                sum += valueOf((Field) objects[i + 1], objects[i]) instanceof String ? 1 : 0;
+            for (Object each : objects) {
+                sum += each instanceof String ? 1 : 0; // reads the object's header
             }
         }
         return sum;
