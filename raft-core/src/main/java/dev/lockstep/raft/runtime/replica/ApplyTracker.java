@@ -100,7 +100,8 @@ final class ApplyTracker implements Applier.Listener {
         long awaited = hasSubscribers ? submittedIndex : awaitedIndex;
         boolean expectsMore = core.commitIndex() < core.lastIndex() && !driver.isStopped();
         long interval =
-                ApplyHandoff.intervalNanos(loop.isBusy(now), driver.options().electionTimeout());
+                ApplyHandoff.intervalNanos(
+                        loop.due.isBusy(now), driver.options().electionTimeout());
         if (handoff.endOfTurn(submittedIndex, awaited, expectsMore, interval, now)) {
             queue.start(loop.applyWakeups, now);
         }

@@ -14,7 +14,6 @@ import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.loop.InboundLimiter;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
-import dev.lockstep.raft.runtime.loop.TaskLists;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.monitor.GroupView;
@@ -25,7 +24,6 @@ import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.Transport;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -51,14 +49,6 @@ public final class CoreLoop implements CoreScheduler {
     /** The most mailbox tasks that run before effects are drained. */
     private static final int BATCH = 1024;
 
-    /**
-     * From this many writing groups in one batch, their messages and wake-ups are worth merging.
-     */
-    public static final int MANY_GROUPS = 32;
-
-    /** How long a batch with many writes counts, because small batches come between large ones. */
-    private static final long BUSY_NANOS = 25_000_000;
-
     private final Clock clock;
     private final Transport transport;
     private final RaftMetrics metrics;
@@ -80,16 +70,8 @@ public final class CoreLoop implements CoreScheduler {
 
     private boolean isStepping;
 
-    /** Storing what was read keeps the JIT compiler from removing the reads. */
-    @SuppressWarnings("UnusedVariable")
-    private long prefetched;
-
-    private int writesInBatch;
-    private long busyUntilNanos = Long.MIN_VALUE;
-
     private final Replicas replicas = new Replicas(this);
-    private final List<GroupTurn> due = new ArrayList<>();
-    private final TaskLists<GroupTurn.Task> tasks = new TaskLists<>();
+    final DueTurns due = new DueTurns();
 
     /** The turn of each open replica. All loops of a host share one table. */
     private final Map<Long, GroupTurn> owners;
@@ -284,21 +266,12 @@ public final class CoreLoop implements CoreScheduler {
         return shared.hashTurns();
     }
 
-    /** Returns whether many groups have just written in one batch. Heartbeats do not count. */
-    boolean isBusy(long nowNanos) {
-        return nowNanos < busyUntilNanos;
-    }
-
     SharedTimers sharedTimers() {
         return sharedTimers;
     }
 
     TimerBarrier timerBarrier() {
         return timerBarrier;
-    }
-
-    TaskLists<GroupTurn.Task> tasks() {
-        return tasks;
     }
 
     Map<Long, GroupTurn> owners() {
@@ -365,19 +338,12 @@ public final class CoreLoop implements CoreScheduler {
         }
     }
 
-    /** Schedules a group's turn at the end of this batch. */
-    void due(GroupTurn turn) {
-        due.add(turn);
-    }
-
     FaultRecorder faults() {
         return Objects.requireNonNull(writer).faults();
     }
 
     void write(GroupCommitWriter.Job job) {
-        if (++writesInBatch >= MANY_GROUPS) {
-            busyUntilNanos = job.queuedNanos() + BUSY_NANOS;
-        }
+        due.countWrite(job.queuedNanos());
         if (writer != null) {
             writer.add(job);
         }
@@ -439,44 +405,17 @@ public final class CoreLoop implements CoreScheduler {
             return;
         }
         unflushed = false;
+        int taken;
         try {
-            boolean isCrowded = due.size() >= MANY_GROUPS && isBusy(clock.nanoTime());
-            for (int from = 0, until; from < due.size(); from = until) {
-                until = Math.min(due.size(), from + (isCrowded ? MANY_GROUPS : 1));
-                runTurns(from, until, isCrowded);
-            }
+            taken = due.runAll(clock);
         } finally {
             applyWakeups.flush();
         }
-        int taken = due.size();
-        due.clear();
-        writesInBatch = 0;
         if (writer != null) {
             writer.flush();
         }
         transport.flush();
         endBatch(taken);
-    }
-
-    /**
-     * Runs a few turns together. Their objects are loaded first, so that the cache misses overlap.
-     * The code of their tasks then fits the instruction cache, and so does that of their drains.
-     */
-    private void runTurns(int from, int until, boolean prefetches) {
-        for (int pass = 0; prefetches && pass < WorkingSet.PASSES; pass++) {
-            for (int i = from; i < until; i++) {
-                prefetched += due.get(i).prefetch(pass);
-            }
-        }
-        for (int i = from; i < until; i++) {
-            due.get(i).runTasks();
-        }
-        for (int i = from; i < until; i++) {
-            due.get(i).endTurn();
-            if (prefetches) {
-                due.get(i).listWorkingSet();
-            }
-        }
     }
 
     // ---- called by the transport ----

@@ -109,7 +109,7 @@ public final class GroupTurn {
      * @param awaited whether to schedule a turn for it
      */
     void add(Task queued, boolean awaited) {
-        last = loop.tasks().append(last, queued);
+        last = loop.due.tasks.append(last, queued);
         if (first == TaskLists.NONE) {
             first = last;
         }
@@ -141,7 +141,7 @@ public final class GroupTurn {
     void schedule() {
         if (!due) {
             due = true;
-            loop.due(this);
+            loop.due.add(this);
         }
     }
 
@@ -180,8 +180,8 @@ public final class GroupTurn {
     long prefetch(int pass) {
         long sum = workingSet == null ? 0 : workingSet.prefetch(pass);
         if (pass == WorkingSet.PASSES - 1) {
-            for (int slot = first; slot != TaskLists.NONE; slot = loop.tasks().next(slot)) {
-                sum += loop.tasks().get(slot).turn == this ? 1 : 0;
+            for (int slot = first; slot != TaskLists.NONE; slot = loop.due.tasks.next(slot)) {
+                sum += loop.due.tasks.get(slot).turn == this ? 1 : 0;
             }
         }
         return sum;
@@ -202,7 +202,7 @@ public final class GroupTurn {
     /** Starts the turn. The core loop calls this and {@link #endTurn} once per scheduled turn. */
     void runTasks() {
         runsTasks = true;
-        TaskLists<Task> tasks = loop.tasks();
+        TaskLists<Task> tasks = loop.due.tasks;
         while (first != TaskLists.NONE) {
             int slot = first;
             first = tasks.next(slot);

@@ -260,7 +260,7 @@ public final class Replica {
         messages.resumeAppends();
         memory.beforeDrain();
         // A subscriber on a follower's host may wait for any entry.
-        core.mayDeferAppends(loop.isBusy(now) && !applier.publishesEvents());
+        core.mayDeferAppends(loop.due.isBusy(now) && !applier.publishesEvents());
     }
 
     private void offerRequests(long now) {

@@ -26,7 +26,7 @@ class WorkingSetTest {
 
     @BeforeEach
     void writeInManyGroups() {
-        for (int i = 0; i < 2 * CoreLoop.MANY_GROUPS; i++) {
+        for (int i = 0; i < 2 * DueTurns.MANY_GROUPS; i++) {
             replicas.addAll(hosts.open("g" + i, SumMachine::new));
         }
         for (int round = 0; round < 3; round++) {

@@ -11,7 +11,7 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
-import dev.lockstep.raft.runtime.replica.CoreLoop;
+import dev.lockstep.raft.runtime.replica.DueTurns;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.storage.FileStorage;
@@ -43,7 +43,7 @@ import java.util.function.Function;
  * host 1 does, so commits do not need it.
  */
 final class BusyCluster {
-    static final int GROUPS = 2 * CoreLoop.MANY_GROUPS;
+    static final int GROUPS = 2 * DueTurns.MANY_GROUPS;
     static final long MILLI = 1_000_000;
     static final long LATENCY_NANOS = 5 * MILLI;
 
@@ -241,8 +241,8 @@ final class BusyCluster {
             }
             if (flushed.add(group)) {
                 turns++;
-                if (flushed.size() >= CoreLoop.MANY_GROUPS) {
-                    crowdedTurns += flushed.size() == CoreLoop.MANY_GROUPS ? flushed.size() : 1;
+                if (flushed.size() >= DueTurns.MANY_GROUPS) {
+                    crowdedTurns += flushed.size() == DueTurns.MANY_GROUPS ? flushed.size() : 1;
                 }
                 time.spend(turnNanos);
             }
