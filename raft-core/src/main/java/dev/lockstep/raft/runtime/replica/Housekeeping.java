@@ -66,7 +66,6 @@ final class Housekeeping {
 
     /** Publishes the status. Called after the turn's effects have run. */
     void publish(long now) {
-        publisher.runsOnWitness(core.runsOnWitness());
         boolean isEstablished = publishLeadership();
         driver.quiescence().update(); // the core may have halted during the drain
         if (core.isQuiescent()) {

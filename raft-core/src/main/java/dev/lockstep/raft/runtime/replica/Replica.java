@@ -243,6 +243,7 @@ public final class Replica {
             requests.runReads(applyTracker.submittedIndex());
         }
         updateView();
+        publisher.runsOnWitness(core.runsOnWitness()); // a write can be the first to need it
         if (meter != null) {
             meter.drained(requests.lastAppendedIndex(), core.commitIndex(), now);
         }
