@@ -419,6 +419,21 @@ class BootstrapTest {
         assertThat(host.core.role()).isEqualTo(Role.FOUNDING);
     }
 
+    @Test
+    void replicaWithAnIncompleteRecordDoesNotVote() {
+        World world = new World(1);
+        Host host = world.hosts.get(1);
+        Membership voters = Membership.ofVoters(world.hosts.stream().map(h -> h.id).toList());
+        Founding incomplete = new Founding(new UUID(5, 5), voters, false);
+        ReplicaId first = world.hosts.get(0).id;
+        host.step(new Event.Received(first, new FoundingState(host.initial, incomplete, true)));
+        host.syncAll();
+        assertThat(host.disk.founding()).isEqualTo(incomplete);
+        host.step(new Event.Received(first, new RequestVote(7, LogPosition.ZERO)));
+        assertThat(host.core.term()).isZero();
+        assertThat(host.core.role()).isEqualTo(Role.FOUNDING);
+    }
+
     /** Crashes each host at every step of an otherwise fault-free run. */
     @Test
     void bootstrapCompletesDespiteARestartBetweenAnyTwoSteps() {

@@ -201,6 +201,15 @@ class CommitQueueTest {
     }
 
     @Test
+    void pageThatArrivesTwiceIsAppliedOnce() {
+        CoreProbe probe = restarted(CoreProbe.OPTIONS, 10);
+        probe.append(2, 2, at(1, 4), List.of(), 4);
+        probe.event(new Event.Loaded(1, logFrom(1, 1, 1)));
+        probe.event(new Event.Loaded(1, logFrom(1, 1, 1)));
+        assertThat(probe.applied()).containsExactly(1L, 2L);
+    }
+
+    @Test
     void onePageIsLoadedAtATime() {
         CoreProbe probe = restarted(CoreProbe.OPTIONS, 10);
         probe.append(2, 2, at(1, 4), List.of(), 4);

@@ -42,6 +42,15 @@ class ElectionTest {
     }
 
     @Test
+    void voteInATermThatIsAlreadyDurableAlsoWaitsForTheDisk() {
+        CoreProbe probe = CoreProbe.follower(3, 4);
+        probe.receive(2, new RequestVote(4, at(0, 0)));
+        assertThat(probe.sent()).isEmpty();
+        probe.sync();
+        assertThat(probe.sentTo(2, VoteReply.class)).containsExactly(new VoteReply(4, true));
+    }
+
+    @Test
     void voteWhoseWriteFailsIsNeverSent() {
         CoreProbe probe = CoreProbe.follower(3, 4);
         probe.receive(2, new RequestVote(5, at(0, 0)));

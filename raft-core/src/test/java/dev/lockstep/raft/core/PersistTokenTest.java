@@ -47,4 +47,14 @@ class PersistTokenTest {
         probe.sync();
         assertThat(probe.core.state.disk.durableIndex()).isEqualTo(3);
     }
+
+    @Test
+    void truncationLowersTheDurableIndex() {
+        CoreProbe probe = CoreProbe.follower(3, 4, 4, 4, 4);
+        probe.receive(3, new Heartbeat(5, 0, 1));
+        probe.syncAll();
+        assertThat(probe.core.state.disk.durableIndex()).isEqualTo(3);
+        probe.append(3, 5, at(4, 1), logFrom(2, 5, 5), 0);
+        assertThat(probe.core.state.disk.durableIndex()).isEqualTo(1);
+    }
 }

@@ -297,6 +297,16 @@ class QuiescenceTest {
         assertThat(leader.sentTo(3, Heartbeat.class)).isNotEmpty();
     }
 
+    @Test
+    void disconnectedFollowerThatLagsIsNotAskedToQuiesce() {
+        CoreProbe leader = CoreProbe.leader(3, 5);
+        leader.receive(2, new AppendAccepted(5, 1));
+        leader.event(new Event.Disconnected(id(3).node()));
+        runHeartbeats(leader, 2 * IDLE_NANOS, 2);
+        assertThat(leader.sentTo(2, RequestSleep.class)).isNotEmpty();
+        assertThat(leader.sentTo(3, RequestSleep.class)).isEmpty();
+    }
+
     /** Otherwise it would consider itself the leader until the next request. */
     @Test
     void leaderThatIsCutOffWhileQuiescentWakesAndResigns() {
@@ -334,6 +344,20 @@ class QuiescenceTest {
             assertThat(leader.core.isQuiescent()).as("after %d heartbeats", heartbeats).isFalse();
             assertThat(leader.core.role()).isNotEqualTo(Role.LEADER);
         }
+    }
+
+    /** An overloaded host stretches its timeouts, so it leads for longer without a quorum. */
+    @Test
+    void overloadedLeaderWithoutAQuorumDoesNotRequestQuiescence() {
+        CoreProbe leader = CoreProbe.settledLeader(OPTIONS, 3, 5);
+        leader.read(1); // starts the idle time
+        runHeartbeats(leader, IDLE_NANOS - 3 * ELECTION_NANOS / 2, 2, 3);
+        leader.core.slowdown(8);
+        leader.event(new Event.Disconnected(id(2).node()));
+        leader.event(new Event.Disconnected(id(3).node()));
+        runHeartbeats(leader, 3 * ELECTION_NANOS);
+        assertThat(leader.core.role()).isEqualTo(Role.LEADER);
+        assertThat(leader.sent(RequestSleep.class)).isEmpty();
     }
 
     private static boolean quiescesAgainSoonAfter(Event event) {

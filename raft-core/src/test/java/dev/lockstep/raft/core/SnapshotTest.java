@@ -149,6 +149,13 @@ class SnapshotTest {
         assertThat(effects).anyMatch(Effect.Apply.class::isInstance);
     }
 
+    @Test
+    void snapshotHasTheTermOfItsLastEntry() {
+        CoreProbe follower = follower();
+        follower.append(2, 5, at(0, 0), logFrom(1, 3, 4, 5), 2);
+        assertThat(take(follower).position()).isEqualTo(at(4, 2));
+    }
+
     private static SnapshotMeta takenMeta(CoreProbe leader, long index) {
         return new SnapshotMeta(
                 at(leader.core.termAt(index), index),

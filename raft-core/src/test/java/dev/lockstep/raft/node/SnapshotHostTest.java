@@ -227,10 +227,7 @@ class SnapshotHostTest {
         assertThat(get(first)).isGreaterThanOrEqualTo(0);
     }
 
-    /**
-     * A second snapshot comes while the state is still to be restored from the first, since the
-     * state machine of another group keeps their thread busy.
-     */
+    /** A second snapshot arrives before the state has been restored from the first. */
     @Test
     void snapshotIsNotDeletedBeforeTheStateIsRestoredFromIt() throws Exception {
         cluster.startAll(SumMachine::new);
@@ -244,25 +241,23 @@ class SnapshotHostTest {
             get(cluster.on(node).snapshot());
         }
         long snapshot = cluster.on("n1").status().commit();
-        RaftHost host = cluster.startHost("n3");
-        RaftGroup busy = host.open("busy", List.of(NodeId.of("n3")), new SumMachine());
-        CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch free = new CountDownLatch(1);
-        CompletableFuture<Void> unusedEnd =
-                busy.awaitLeader()
-                        .thenRun(
-                                () -> {
-                                    begun.countDown();
-                                    awaitQuietly(free);
-                                });
-        assertThat(begun.await(30, TimeUnit.SECONDS)).isTrue();
-        cluster.open("n3", new SumMachine());
+        cluster.start(
+                "n3",
+                new SumMachine() {
+                    @Override
+                    public void restore(DataInputStream in) throws IOException {
+                        awaitQuietly(free);
+                        super.restore(in);
+                    }
+                });
         try {
             RaftGroup late = cluster.on("n3");
             await().atMost(Duration.ofSeconds(60)).until(() -> late.status().commit() >= snapshot);
-            // This write runs after any deletion that was queued before.
+            // This write gives a premature deletion time to run.
             cluster.add("n1", 1);
             await().until(() -> cluster.disk("n3").keptEntries(ThreeHosts.GROUP) > 0);
+            assertThat(cluster.disk("n3").snapshots.list(ThreeHosts.GROUP)).hasSize(2);
         } finally {
             free.countDown();
         }
@@ -316,6 +311,54 @@ class SnapshotHostTest {
             free.countDown();
         }
         assertThat(get(hanging)).isPositive();
+    }
+
+    @Test
+    void snapshotThatHangsDoesNotBlockADownload() throws Exception {
+        CountDownLatch begun = new CountDownLatch(1);
+        CountDownLatch free = new CountDownLatch(1);
+        AtomicBoolean isFirst = new AtomicBoolean(true);
+        cluster.startAll(
+                () ->
+                        new SumMachine() {
+                            @Override
+                            public SnapshotSource snapshot() {
+                                SnapshotSource state = super.snapshot();
+                                return out -> {
+                                    if (isFirst.getAndSet(false)) {
+                                        begun.countDown();
+                                        awaitQuietly(free);
+                                    }
+                                    state.writeTo(out);
+                                };
+                            }
+                        });
+        String old = cluster.leader();
+        String other = ThreeHosts.otherThan(old);
+        cluster.add(old, 1);
+        try {
+            CompletableFuture<Long> unusedHanging = cluster.on(old).snapshot();
+            assertThat(begun.await(30, TimeUnit.SECONDS)).isTrue();
+            cluster.cut(old);
+            await().until(
+                            () -> {
+                                NodeId next = cluster.on(other).status().leader();
+                                return next != null && !next.value().equals(old);
+                            });
+            cluster.add(other, 20);
+            for (String node : ThreeHosts.NODES) {
+                if (!node.equals(old)) {
+                    assertThat(cluster.sumOn(node)).isEqualTo(21);
+                    get(cluster.on(node).snapshot());
+                }
+            }
+            cluster.join(old);
+            await().atMost(Duration.ofSeconds(30))
+                    .until(() -> notifications.contains(old + " installed"));
+        } finally {
+            free.countDown();
+        }
+        assertThat(cluster.sumOn(old)).isEqualTo(21);
     }
 
     /** Between its verification and the next restart, only a fetching peer reads a snapshot. */

@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.applied.AppliedState;
 import dev.lockstep.raft.applied.SessionChange;
 import dev.lockstep.raft.applied.SessionCommandFormat;
 import dev.lockstep.raft.model.Entry;
@@ -9,9 +10,14 @@ import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.SessionId;
+import dev.lockstep.raft.model.SnapshotId;
+import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.ManualLoop;
 import dev.lockstep.raft.runtime.loop.Callbacks;
@@ -26,8 +32,10 @@ import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.MemorySnapshots;
 import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.RaftMetrics;
+import dev.lockstep.raft.spi.SnapshotSection;
 import dev.lockstep.raft.spi.SnapshotSource;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -99,6 +107,10 @@ class DurableApplierTest {
 
     /** Starts from what the store has committed, and applies the whole log as one batch. */
     private void applyLog(Store store, Proposal[] waiting) {
+        applyLog(store, log(), waiting);
+    }
+
+    private void applyLog(Store store, List<Entry> log, Proposal[] waiting) {
         PositionNote position = new PositionNote(GROUP.key(), new UUID(1, 2), LogPosition.ZERO, 0);
         SessionResultNotes results = new SessionResultNotes();
         if (!store.notes.isEmpty()) {
@@ -122,7 +134,7 @@ class DurableApplierTest {
                         new ApplierCallbacks(index -> {}, faults::add, hashes::add),
                         Clock.SYSTEM,
                         RaftMetrics.NONE)
-                .batch(log(), waiting)
+                .batch(log, waiting)
                 .run();
     }
 
@@ -171,5 +183,45 @@ class DurableApplierTest {
         assertThat(store.commits.stream().flatMap(List::stream))
                 .containsExactly(2L, 3L, 4L, 5L, 6L);
         assertThat(hashes).hasSize(2).containsOnly(hashes.get(0));
+    }
+
+    @Test
+    void comparisonThatTheStoreHasPassedProducesNoHash() {
+        List<Entry> log =
+                List.of(
+                        new Entry(1, 1, EntryKind.COMPARE_STATE, 0, Payload.EMPTY),
+                        new Entry(1, 2, EntryKind.COMMAND, 0, Payload.EMPTY));
+        Store store = new Store();
+        applyLog(store, log, new Proposal[2]);
+        assertThat(hashes).hasSize(1);
+        applyLog(store, log, new Proposal[2]);
+        assertThat(faults).isEmpty();
+        assertThat(hashes).hasSize(1);
+    }
+
+    @Test
+    void restoreCommitsTheSnapshotsPosition() throws IOException {
+        ReplicaId self = new ReplicaId(NodeId.of("n1"), new UUID(1, 2));
+        SnapshotMeta meta =
+                new SnapshotMeta(new LogPosition(1, 7), 0, Membership.ofVoters(List.of(self)), 0);
+        MemorySnapshots snapshots = new MemorySnapshots();
+        SnapshotId unusedId =
+                snapshots.write(
+                        GROUP,
+                        meta,
+                        out -> {
+                            byte[] replicated = new AppliedState().save().toByteArray();
+                            out.section(SnapshotSection.REPLICATED).write(replicated);
+                            out.section(SnapshotSection.APPLICATION).write(1);
+                        });
+        Store store = new Store();
+        PositionNote empty = new PositionNote(GROUP.key(), self.incarnation(), LogPosition.ZERO, 0);
+        DurableMachineState durable =
+                new DurableMachineState(store, empty, new SessionResultNotes(), false);
+        SnapshotRestorer restorer = new SnapshotRestorer(GROUP, store, durable, new AppliedState());
+        assertThat(restorer.restore(snapshots, meta)).isNull();
+        assertThat(store.notes).containsOnlyKeys(DurableMachineState.POSITION_KEY);
+        assertThat(PositionNote.decode(store.notes.firstEntry().getValue()).reached())
+                .isEqualTo(meta.position());
     }
 }

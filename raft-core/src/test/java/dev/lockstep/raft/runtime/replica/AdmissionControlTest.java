@@ -120,6 +120,19 @@ class AdmissionControlTest {
     }
 
     @Test
+    void rejectedProposalsDoNotHideAStall() {
+        assertThat(shedding.admit(AdmissionControl.Kind.PROPOSAL, 100)).isNull();
+        shedding.viewUpdated(0, nowNanos);
+
+        assertThat(shedding.admit(AdmissionControl.Kind.PROPOSAL, 10_000)).isNull();
+        pendingBytes.add(-10_000); // the leader rejects it
+        nowNanos = 1_000 * MILLI;
+        shedding.viewUpdated(10_000, nowNanos);
+
+        assertThat(shedding.retryHint()).isEqualTo(Duration.ofSeconds(1));
+    }
+
+    @Test
     void withdrawnProposalDoesNotCountAsUncommitted() {
         view.roleChanged(Role.LEADER, 2, null);
         long most = RaftOptions.defaults().maxUncommittedBytes();

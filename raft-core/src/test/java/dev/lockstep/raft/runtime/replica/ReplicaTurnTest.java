@@ -113,6 +113,30 @@ class ReplicaTurnTest {
     }
 
     @Test
+    void rejectionByTheCoreDoesNotDelayTheNextProposal() {
+        RaftOptions oneEntry = RaftOptions.defaults().with().maxUncommittedBytes(1).build();
+        SteppedHosts small = new SteppedHosts(oneEntry, new RaftListener() {});
+        List<Replica> group = small.open("sum", SumMachine::new);
+        GroupHandle handle = group.get(0).handle();
+        assertThat(small.get(handle.propose(Payload.of(1))).asLong()).isEqualTo(1);
+        small.isLost = envelope -> envelope.message() instanceof ForwardProposal;
+        CompletableFuture<Payload> unusedForward = group.get(1).handle().propose(Payload.of(10));
+        small.settle();
+
+        // The forward fills the backlog after the local proposal has been admitted.
+        List<Envelope> forward = small.sent.stream().filter(small.isLost).toList();
+        handle.coreLoop().post(() -> handle.coreLoop().received(forward));
+        CompletableFuture<Payload> rejected = handle.propose(Payload.of(100));
+        assertThat(rejected).isNotDone();
+        small.settle();
+        assertThat(rejected).isCompletedExceptionally();
+
+        CompletableFuture<Payload> next = handle.propose(Payload.of(1_000));
+        small.settle();
+        assertThat(next).isCompletedWithValue(Payload.of(1_011));
+    }
+
+    @Test
     void haltedReplicaRefusesSequentialReads() {
         follower.driver().post(new Event.Failed(new Fault(Fault.Code.BUG, "for the test")));
         hosts.settle();

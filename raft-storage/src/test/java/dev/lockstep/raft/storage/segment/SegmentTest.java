@@ -60,6 +60,18 @@ class SegmentTest {
     }
 
     @Test
+    void blankBlockProvesNoTornBatchWithoutAHeader() throws IOException {
+        byte[] bytes = log.rot(1, 0).disk().bytes(FileNames.segment(1));
+        Arrays.fill(bytes, Blocks.BYTES, 2 * Blocks.BYTES, (byte) 0);
+        Arrays.fill(bytes, 2 * Blocks.BYTES, 3 * Blocks.BYTES, (byte) 0x55);
+        log.disk().put(FileNames.segment(1), bytes);
+        Segment segment = Segment.open(log.disk(), 1, log.host());
+        SegmentReader reader = new SegmentReader(segment, Runnable::run);
+        assertThat(SegmentTail.classify(reader, FIRST_BATCH).verdict())
+                .isEqualTo(SegmentTail.Verdict.CORRUPT);
+    }
+
+    @Test
     void aSegmentThatCannotBeReadAtAllMayHaveHeldAnything() throws IOException {
         assertThat(stateOf(new DeadDisk(log.disk()))).isEqualTo(Segment.State.UNREADABLE);
     }
