@@ -51,7 +51,7 @@ class LeakTest {
                     "EventBuffer.batches",
                     "EventBuffer.lastIndexByTopic",
                     "EvictedTopics.ranges",
-                    "AppendedStreams.others",
+                    "AppendedStreams.positions",
                     "ReplicaId.RECENT",
                     "MemoryRegionCache.queue",
                     "LocalPool.pooledHandles",
