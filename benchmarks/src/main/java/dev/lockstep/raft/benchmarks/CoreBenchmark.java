@@ -36,7 +36,6 @@ public class CoreBenchmark {
     @State(Scope.Thread)
     public static class LeaderState {
         private final BenchedCore server = new BenchedCore();
-        private long id;
 
         /** Elects the replica. */
         public LeaderState() {
