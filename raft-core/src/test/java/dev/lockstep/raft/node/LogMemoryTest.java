@@ -130,6 +130,7 @@ class LogMemoryTest {
         cluster.startAll(Counter::new);
         String follower = cluster.follower();
         memory(follower).account(MemoryUse.LOG).charge(BUDGET_BYTES);
+        while (memory(follower).account(MemoryUse.LOG).tryCharge(LARGE.size())) {} // all loans
 
         get(cluster.on(cluster.leader()).propose(LARGE));
         assertThat(get(cluster.on(follower).awaitReady())).isGreaterThan(1);
