@@ -45,6 +45,7 @@ class StateHasherSimulationTest {
         long count;
         int captures;
         long capturedCount;
+        final List<Long> capturedCounts = new ArrayList<>();
         Duration ownCost = captureCost;
         boolean fails;
 
@@ -95,6 +96,7 @@ class StateHasherSimulationTest {
                 sleeper.accept(ownCost);
             }
             capturedCount = count;
+            capturedCounts.add(count);
             long hash = count * ownScheme;
             return () -> hash;
         }
@@ -284,11 +286,12 @@ class StateHasherSimulationTest {
         ReplicatedGroup<Counter> group = start(DEFAULTS);
         Counter slow = machine(follower(group));
         slow.ownCost = Duration.ofMillis(200);
-        for (int write = 0; write < 120; write++) {
+        for (int write = 0; write < 350; write++) {
             group.onLeader().propose(ONE).join();
-            cluster.pass(Duration.ofMillis(500));
+            cluster.pass(Duration.ofMillis(170));
         }
         assertThat(slow.captures).isBetween(5, 16);
+        assertThat(slow.capturedCounts).isSubsetOf(machine(group.leader()).capturedCounts);
         assertThat(alarms).isEmpty();
     }
 }
