@@ -181,26 +181,43 @@ final class StatusCommand implements Callable<Integer> {
                         + Output.count(status.failuresTolerated(), "more failure")
                         + ": "
                         + status.reason());
+        ZoneSummary.lines(status.zones()).forEach(output::text);
         output.text("");
         boolean single = status.groups() == 1;
+        boolean zoned = status.zones() != null;
         output.table(
-                List.of(
-                        "NODE",
-                        "STATE",
-                        single ? "ROLE" : "LEADS",
-                        single ? "TERM" : "GROUPS",
-                        "LAG",
-                        "SAFE TO STOP",
-                        "ENDPOINT",
-                        "MEMORY",
-                        "VERSION"),
-                status.nodes().stream().<List<?>>map(node -> row(node, single)).toList());
+                withZone(
+                        zoned,
+                        "ZONE",
+                        List.of(
+                                "NODE",
+                                "STATE",
+                                single ? "ROLE" : "LEADS",
+                                single ? "TERM" : "GROUPS",
+                                "LAG",
+                                "SAFE TO STOP",
+                                "ENDPOINT",
+                                "MEMORY",
+                                "VERSION")),
+                status.nodes().stream()
+                        .<List<?>>map(
+                                node ->
+                                        withZone(
+                                                zoned,
+                                                Objects.requireNonNullElse(node.zone(), "-"),
+                                                row(node, single)))
+                        .toList());
         for (ClusterNode node : status.nodes()) {
             notes(node).forEach(note -> output.text(node.node() + ": " + note));
         }
     }
 
-    private static List<?> row(ClusterNode node, boolean single) {
+    /** Adds the last column, so that scripts find the others where they are without zones. */
+    private static <T> List<T> withZone(boolean zoned, T zone, List<T> cells) {
+        return zoned ? Stream.concat(cells.stream(), Stream.of(zone)).toList() : cells;
+    }
+
+    private static List<Object> row(ClusterNode node, boolean single) {
         NodeInfo info = node.info();
         GroupInfo replica = info == null ? null : info.onlyGroup();
         String leading = info == null ? "-" : Integer.toString(info.leading());

@@ -98,6 +98,16 @@ class ConfiguredHostTest {
     }
 
     @Test
+    void zoneNamesTheHostsZone() throws IOException {
+        try (RaftHost host = builder(Map.of("zone", "eu-west-1a")).start()) {
+            assertThat(host.zone(host.identity().node())).contains("eu-west-1a");
+        }
+        assertThatThrownBy(() -> builder(Map.of("zone", "eu west")))
+                .hasMessageContainingAll("zone", "may contain only");
+        assertThatThrownBy(() -> builder(Map.of("zone", ""))).hasMessageContaining("zone");
+    }
+
+    @Test
     void openChecksOptionsFromALookup() throws IOException {
         try (RaftHost host =
                 builder(Map.of("host-pending-bytes", 1))

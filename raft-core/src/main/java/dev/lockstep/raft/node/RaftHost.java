@@ -42,6 +42,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -102,8 +103,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Sets an attribute of this host, such as an address or a zone, and sends it to all other hosts
-     * in the background. Attributes are not persisted.
+     * Sets an attribute of this host, such as an address, and sends it to all other hosts in the
+     * background. Attributes are not persisted.
      *
      * @param key the attribute's name; {@code client} is reserved for the client server's address,
      *     and {@code application-version} for {@link Builder#applicationVersion}
@@ -124,6 +125,16 @@ public final class RaftHost implements AutoCloseable {
      */
     public Map<String, String> attributes(NodeId node) {
         return runtime.attributes().of(node);
+    }
+
+    /**
+     * Returns the {@linkplain Builder#zone zone} of a host, which may be this one. Does not block.
+     * An unreachable host keeps its last known zone.
+     *
+     * @return empty if the host names no zone, or has never been heard of
+     */
+    public Optional<String> zone(NodeId node) {
+        return Optional.ofNullable(runtime.attributes().capabilities().zone(node));
     }
 
     /** Returns the nodes that were configured as this host's peers, connected or not. */
@@ -656,6 +667,19 @@ public final class RaftHost implements AutoCloseable {
          */
         public Builder applicationVersion(int version) {
             attributes = attributes.withApplicationVersion(version);
+            return this;
+        }
+
+        /**
+         * Names the zone whose hosts may fail together, such as an availability zone or a rack.
+         * Lockstep reports the groups that would not survive the loss of one zone, and the
+         * autopilot chooses standbys by zone. Default: none.
+         *
+         * @throws IllegalArgumentException unless the name has 1 to 64 characters from {@code A-Z
+         *     a-z 0-9 . _ -}
+         */
+        public Builder zone(String name) {
+            attributes = attributes.withZone(name);
             return this;
         }
 

@@ -195,6 +195,11 @@ public final class CapabilityTable {
         return latest == null ? HostCapabilities.NONE : latest.capabilities();
     }
 
+    /** Returns a host's zone, or null if it names none or has never been observed. */
+    public @Nullable String zone(NodeId node) {
+        return of(node).zone();
+    }
+
     /** Returns the lowest application version of the members, or 0 if it is not certain. */
     public int lowestApplicationVersion(@Nullable Configuration members) {
         if (members == null || !members.committed()) {

@@ -1,13 +1,15 @@
 package dev.lockstep.raft.runtime;
 
+import dev.lockstep.raft.model.ZoneSpread;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** A host's own attributes. Immutable, and small enough for one message on any transport. */
 public final class HostAttributes {
-    public static final HostAttributes NONE = new HostAttributes(Map.of());
+    public static final HostAttributes NONE = new HostAttributes(Map.of(), null);
 
     static final String APPLICATION_VERSION = "application-version";
     private static final int MAX_KEYS = 32;
@@ -15,7 +17,11 @@ public final class HostAttributes {
 
     private final Map<String, String> values;
 
-    private HostAttributes(Map<String, String> values) {
+    /** Not among the values, because it travels with the {@link HostCapabilities}. */
+    private final @Nullable String zone;
+
+    private HostAttributes(Map<String, String> values, @Nullable String zone) {
+        this.zone = zone;
         this.values = Collections.unmodifiableMap(values);
     }
 
@@ -48,7 +54,7 @@ public final class HostAttributes {
                             + bytes
                             + "; keep larger data in a state machine");
         }
-        return new HostAttributes(next);
+        return new HostAttributes(next, zone);
     }
 
     /** Returns a copy with the application version set. */
@@ -58,6 +64,15 @@ public final class HostAttributes {
                     "the application version must be at least 1: " + version);
         }
         return with(APPLICATION_VERSION, Integer.toString(version));
+    }
+
+    /** Returns a copy with the zone set. */
+    public HostAttributes withZone(String name) {
+        return new HostAttributes(values, ZoneSpread.checkName(name));
+    }
+
+    @Nullable String zone() {
+        return zone;
     }
 
     private static long size(String text) {

@@ -6,10 +6,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The attributes of a host that decide what its groups may propose. Lockstep's own travel with the
- * application's, which neither sees them nor spends its limits on them.
+ * The attributes of a host that decide what its groups may propose, and its zone. Lockstep's own
+ * travel with the application's, which neither sees them nor spends its limits on them.
  *
  * @param values the attributes, whose keys and values contain no space or equals sign
  */
@@ -26,6 +27,8 @@ record HostCapabilities(Map<String, String> values) {
     private static final String COMMANDS = SUPPORTS + "commands";
 
     private static final String COMMAND_BYTES = SUPPORTS + "command-bytes";
+
+    private static final String ZONE = SUPPORTS + "zone";
 
     private static final Pattern WORD = Pattern.compile("[!-<>-~]+");
 
@@ -53,6 +56,7 @@ record HostCapabilities(Map<String, String> values) {
         all.put(MEMORY_BYTES, Long.toString(memoryBytes));
         long commandBytes = CommandSizeLimit.forHeap(Runtime.getRuntime().maxMemory());
         all.put(COMMAND_BYTES, Long.toString(commandBytes));
+        all.compute(ZONE, (key, old) -> application.zone());
         return in(all);
     }
 
@@ -88,6 +92,10 @@ record HostCapabilities(Map<String, String> values) {
         Map<String, String> all = new TreeMap<>(values);
         all.compute(COMMANDS, (key, old) -> text.isEmpty() ? null : text);
         return new HostCapabilities(all);
+    }
+
+    @Nullable String zone() {
+        return values.get(ZONE);
     }
 
     /** Returns the feature level, or 0 if it is unknown. */

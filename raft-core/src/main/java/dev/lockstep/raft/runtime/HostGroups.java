@@ -269,7 +269,7 @@ public final class HostGroups {
             GroupJoiner standby =
                     new GroupJoiner(
                             handle, store.identity().node(), MembershipChange.Action.ADD_LEARNER);
-            AutopilotDriver.attach(handle, rules, standby::request);
+            AutopilotDriver.attach(handle, rules, capabilities::zone, standby::request);
         }
     }
 

@@ -30,6 +30,9 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("slow")
 class AutopilotSimulationTest {
+    /** The zones of n1 to n5. */
+    private static final List<String> ZONES = List.of("a", "b", "c", "a", "b");
+
     private FaultPlan plan;
     private SimulatedCluster cluster;
     private VirtualTime time;
@@ -43,6 +46,49 @@ class AutopilotSimulationTest {
     @ParameterizedTest
     @MethodSource("seeds")
     void groupRepairsItselfAndStaysLinearizable(long seed) {
+        simulate(
+                seed,
+                false,
+                () -> {
+                    flappingChangesNothing();
+                    deadVoterIsReplaced();
+                    wipedNodeIsReadmitted();
+                });
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void groupSurvivesTheLossOfAZoneAfterAReplacement(long seed) {
+        simulate(
+                seed,
+                true,
+                () -> {
+                    // Without zones, n4 would be chosen among equally stable standbys.
+                    SimulatedMachine dead = cluster.machines().get(1);
+                    dead.losePower();
+                    await("the replacement", () -> isRepaired() && !votes(dead));
+                    assertThat(cluster.machines().stream().filter(this::votes).map(this::zone))
+                            .containsExactlyInAnyOrder("a", "b", "c");
+                    dead.boot();
+
+                    String lost = random.pick(ZONES);
+                    List<SimulatedMachine> zone =
+                            cluster.machines().stream()
+                                    .filter(each -> zone(each).equals(lost))
+                                    .toList();
+                    zone.forEach(SimulatedMachine::losePower);
+                    await(
+                            "the repair without a zone",
+                            () -> isRepaired() && zone.stream().noneMatch(this::votes));
+                    zone.forEach(SimulatedMachine::boot);
+                });
+    }
+
+    private String zone(SimulatedMachine machine) {
+        return ZONES.get(cluster.machines().indexOf(machine));
+    }
+
+    private void simulate(long seed, boolean withZones, Runnable faults) {
         time = new VirtualTime(seed);
         random = time.random().fork("autopilot");
         Registers registers = new Registers();
@@ -56,15 +102,16 @@ class AutopilotSimulationTest {
                         .withStableAfter(timeout.multipliedBy(3))
                         .withMinVoters(3)
                         .withStandbys("n4", "n5"));
+        if (withZones) {
+            cluster.machines().forEach(each -> cluster.setZone(each.node(), zone(each)));
+        }
         cluster.network().watch(cluster.safety()::sent);
         var workload = new Workload<>(cluster, plan.traffic().clientSetup(), registers);
         cluster.machines().forEach(SimulatedMachine::boot);
         workload.start();
         await("the standbys join", this::isRepaired);
 
-        flappingChangesNothing();
-        deadVoterIsReplaced();
-        wipedNodeIsReadmitted();
+        faults.run();
 
         workload.stop();
         await("all is applied", () -> !workload.waits() && RaftSimulation.allApplied(cluster));

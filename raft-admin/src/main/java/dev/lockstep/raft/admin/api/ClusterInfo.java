@@ -2,6 +2,7 @@ package dev.lockstep.raft.admin.api;
 
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The cluster as seen from one node.
@@ -20,6 +21,7 @@ import java.util.Objects;
  * @param unreportedGroups the groups that were open earlier, and whose voters do not respond
  * @param unaskedNodes the members and configured peers that did not respond, and so may have other
  *     groups
+ * @param zones whether the groups survive the loss of a zone; absent if no node names a zone
  */
 public record ClusterInfo(
         String cluster,
@@ -32,11 +34,40 @@ public record ClusterInfo(
         List<Election> elections,
         int closedGroups,
         List<String> unreportedGroups,
-        List<String> unaskedNodes) {
+        List<String> unaskedNodes,
+        @Nullable ZoneSafety zones) {
     /** Treats the lists that an older node omits as empty. */
     public ClusterInfo {
         unreportedGroups = Objects.requireNonNullElse(unreportedGroups, List.of());
         unaskedNodes = Objects.requireNonNullElse(unaskedNodes, List.of());
+    }
+
+    /** Describes a cluster without zones. */
+    public ClusterInfo(
+            String cluster,
+            String node,
+            int groups,
+            int unavailableGroups,
+            int failuresTolerated,
+            String reason,
+            List<ClusterNode> nodes,
+            List<Election> elections,
+            int closedGroups,
+            List<String> unreportedGroups,
+            List<String> unaskedNodes) {
+        this(
+                cluster,
+                node,
+                groups,
+                unavailableGroups,
+                failuresTolerated,
+                reason,
+                nodes,
+                elections,
+                closedGroups,
+                unreportedGroups,
+                unaskedNodes,
+                null);
     }
 
     /** Describes a cluster of which nothing is closed or unknown. */

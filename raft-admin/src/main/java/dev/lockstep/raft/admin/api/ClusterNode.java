@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param learnerIn the number of groups in which it is a learner
  * @param lagEntries its largest lag in any group, as reported by the leaders
  * @param info the node's own report, if it is {@code UP}
+ * @param zone its zone, if it names one; the last known one if it is down
  */
 public record ClusterNode(
         String node,
@@ -28,4 +29,31 @@ public record ClusterNode(
         int voterIn,
         int learnerIn,
         long lagEntries,
-        @Nullable NodeInfo info) {}
+        @Nullable NodeInfo info,
+        @Nullable String zone) {
+    /** Describes a node without a zone. */
+    public ClusterNode(
+            String node,
+            @Nullable String endpoint,
+            String state,
+            @Nullable String error,
+            boolean safeToStop,
+            String reason,
+            int voterIn,
+            int learnerIn,
+            long lagEntries,
+            @Nullable NodeInfo info) {
+        this(
+                node,
+                endpoint,
+                state,
+                error,
+                safeToStop,
+                reason,
+                voterIn,
+                learnerIn,
+                lagEntries,
+                info,
+                null);
+    }
+}

@@ -20,6 +20,7 @@ final class ClusterSafety {
 
     private final Map<String, NodeReport> reports;
     private final Function<String, @Nullable String> endpoints;
+    private final Function<String, @Nullable String> zones;
     private final Map<String, GroupSafety> groups = new TreeMap<>();
     private final Set<String> connected = new TreeSet<>();
     private final HistoryConflicts conflicts;
@@ -33,9 +34,11 @@ final class ClusterSafety {
     ClusterSafety(
             Map<String, NodeReport> reports,
             Function<String, @Nullable String> endpoints,
+            Function<String, @Nullable String> zones,
             Map<String, GroupSafety> earlier) {
         this.reports = reports;
         this.endpoints = endpoints;
+        this.zones = zones;
         Map<String, Map<String, ReplicaState>> byGroup = byGroup(reports);
         conflicts = new HistoryConflicts(reports, byGroup);
         Map<String, List<String>> links = new HashMap<>();
@@ -126,7 +129,10 @@ final class ClusterSafety {
                 elections(),
                 coverage.closed().size(),
                 coverage.unreported(),
-                coverage.unasked());
+                coverage.unasked(),
+                groups.isEmpty() || names.stream().allMatch(node -> zones.apply(node) == null)
+                        ? null
+                        : ZoneVerdicts.of(groups, zones));
     }
 
     private ClusterNode node(String node, Map<String, String> errors, Coverage coverage) {
@@ -177,7 +183,8 @@ final class ClusterSafety {
                         .mapToLong(leader -> leader.lagEntries().getOrDefault(node, 0L))
                         .max()
                         .orElse(0),
-                report == null ? null : report.info());
+                report == null ? null : report.info(),
+                zones.apply(node));
     }
 
     /** A node reports itself ready before its leader and the other voters confirm that. */

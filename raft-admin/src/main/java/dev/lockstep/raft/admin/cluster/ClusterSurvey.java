@@ -92,6 +92,10 @@ public final class ClusterSurvey {
         return host.attributes(NodeId.of(node)).get("admin");
     }
 
+    private @Nullable String zone(String node) {
+        return host.zone(NodeId.of(node)).orElse(null);
+    }
+
     /** Returns the value of the {@code for} parameter with which peers address a node. */
     public String addressee(String node) {
         return host.identity().cluster() + "/" + node;
@@ -152,7 +156,8 @@ public final class ClusterSurvey {
                 .thenApplyAsync(
                         unused -> {
                             ClusterSafety safety =
-                                    new ClusterSafety(reports, this::endpoint, knownGroups);
+                                    new ClusterSafety(
+                                            reports, this::endpoint, this::zone, knownGroups);
                             knownGroups = safety.groups();
                             return new Survey(
                                     reports, safety.describe(self.cluster(), self.node(), errors));

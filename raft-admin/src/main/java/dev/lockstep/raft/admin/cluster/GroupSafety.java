@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param needed the nodes that are not safe to stop
  * @param reason the explanation, as a predicate of the group
  * @param counted the voters that are confirmed to be healthy
+ * @param settled the members, unless the group is unavailable, has an uncommitted membership change
+ *     or commits with a witness
  */
 record GroupSafety(
         int tolerated,
@@ -24,7 +26,8 @@ record GroupSafety(
         String reason,
         Set<String> voters,
         List<String> learners,
-        Set<String> counted) {
+        Set<String> counted,
+        @Nullable Members settled) {
     static final int UNAVAILABLE = -1;
 
     /**
@@ -44,7 +47,13 @@ record GroupSafety(
         Set<String> needed = new TreeSet<>(all.needed);
         needed.removeIf(node -> isHalted(replicas.get(node)));
         return new GroupSafety(
-                all.tolerated, needed, all.reason, all.voters, all.learners, all.counted);
+                all.tolerated,
+                needed,
+                all.reason,
+                all.voters,
+                all.learners,
+                all.counted,
+                all.settled);
     }
 
     private static boolean isHalted(@Nullable ReplicaState replica) {
@@ -101,7 +110,8 @@ record GroupSafety(
                     reason,
                     voters,
                     members.learners(),
-                    healthy);
+                    healthy,
+                    null);
         }
         for (String voter : healthy) {
             Set<String> rest = new TreeSet<>(healthy);
@@ -116,13 +126,19 @@ record GroupSafety(
             needed.addAll(promoted);
             reason += "; it is about to promote " + String.join(", ", promoted);
         }
-        return new GroupSafety(spare, needed, reason, voters, members.learners(), healthy);
+        return new GroupSafety(spare, needed, reason, voters, members.learners(), healthy, members);
     }
 
     /** Returns the verdict on a known group that no node reports any longer. */
     static GroupSafety unreported(Set<String> voters) {
         return new GroupSafety(
-                UNAVAILABLE, voters, "has no replica that responds", voters, List.of(), Set.of());
+                UNAVAILABLE,
+                voters,
+                "has no replica that responds",
+                voters,
+                List.of(),
+                Set.of(),
+                null);
     }
 
     /** Returns the verdict on a group whose nodes are evenly split between histories. */
@@ -133,7 +149,8 @@ record GroupSafety(
                 "has different histories on its nodes",
                 nodes,
                 List.of(),
-                Set.of());
+                Set.of(),
+                null);
     }
 
     /** Returns the node that reports itself as the leader, unless a later term is known. */
@@ -175,7 +192,8 @@ record GroupSafety(
                 "has no leader, or its leader cannot be asked",
                 voters,
                 List.copyOf(learners),
-                Set.of());
+                Set.of(),
+                null);
     }
 
     private static boolean linked(Map<String, List<String>> links, String one, String other) {

@@ -7,6 +7,8 @@ import dev.lockstep.raft.admin.api.ClusterInfo;
 import dev.lockstep.raft.admin.api.ClusterNode;
 import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.NodeInfo;
+import dev.lockstep.raft.admin.api.ZoneRisk;
+import dev.lockstep.raft.admin.api.ZoneSafety;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +26,54 @@ class ClusterSafetyTest {
     private final Set<String> released = new TreeSet<>();
     private final Set<String> cutLinks = new TreeSet<>();
     private Map<String, GroupSafety> earlier = Map.of();
+    private final Map<String, String> zones = new TreeMap<>();
+
+    @Test
+    void zoneVerdictNamesTheGroupsAndZonesAtRisk() {
+        group("spread", voters("abc"), "abc");
+        group("one", voters("abd"), "abd");
+        group("two", voters("abd"), "abd");
+        assertThat(expect(1, "abcd").zones()).isNull();
+
+        zones.putAll(Map.of("a", "x", "b", "y", "c", "z"));
+        assertThat(expect(1, "abcd").zones().risks())
+                .containsExactly(
+                        new ZoneRisk(
+                                List.of("one", "two"),
+                                List.of(),
+                                List.of("d"),
+                                "may not survive the loss of a zone (no known zone: d)"));
+
+        zones.put("d", "x");
+        assertThat(expect(1, "abcd").zones().risks())
+                .containsExactly(
+                        new ZoneRisk(
+                                List.of("one", "two"),
+                                List.of("x"),
+                                List.of(),
+                                "would not survive the loss of zone x"));
+
+        zones.put("d", "z");
+        assertThat(expect(1, "abcd").zones()).isEqualTo(new ZoneSafety(true, List.of()));
+    }
+
+    @Test
+    void deadVoterDoesNotHelpAGroupSurviveAZone() {
+        zones.putAll(Map.of("a", "x", "b", "y", "c", "z"));
+        group("g", voters("abc"), "ab");
+        ClusterInfo info = expect(0, "");
+        assertThat(info.nodes()).extracting(ClusterNode::zone).containsExactly("x", "y", "z");
+        assertThat(info.zones().risks())
+                .extracting(ZoneRisk::reason)
+                .containsExactly("would not survive the loss of zone x or y (not healthy: c)");
+    }
+
+    @Test
+    void unavailableGroupDoesNotSurviveAZone() {
+        zones.putAll(Map.of("a", "x", "b", "y", "c", "z"));
+        group("g", voters("abc"), "a");
+        assertThat(expect(0, "").zones().survives()).isFalse();
+    }
 
     @Test
     void haltedReplicaIsSafeToStopUnlessAnotherGroupNeedsItsNode() {
@@ -310,7 +360,11 @@ class ClusterSafetyTest {
                                             : null));
                 });
         ClusterSafety safety =
-                new ClusterSafety(reports, node -> released.contains(node) ? null : node, earlier);
+                new ClusterSafety(
+                        reports,
+                        node -> released.contains(node) ? null : node,
+                        zones::get,
+                        earlier);
         earlier = safety.groups();
         ClusterInfo info = safety.describe("test", "a", errors);
         assertThat(info.failuresTolerated()).as(info.reason()).isEqualTo(tolerated);

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +28,7 @@ public final class AutopilotPolicy {
 
     private final ReplicaId self;
     private final AutopilotRules rules;
+    private final Function<NodeId, @Nullable String> zones;
     private long deadSamples;
     private long stableSamples;
     private final Map<NodeId, MemberHistory> histories = new TreeMap<>();
@@ -40,8 +42,17 @@ public final class AutopilotPolicy {
     /** The samples left until another change may be requested. */
     private long cooldown;
 
-    /** Creates a policy that is given one sample per {@code interval} while {@code self} leads. */
-    public AutopilotPolicy(ReplicaId self, AutopilotRules rules, Duration interval) {
+    /**
+     * Creates a policy that is given one sample per {@code interval} while {@code self} leads.
+     *
+     * @param zones returns a node's zone, or null if it is unknown
+     */
+    public AutopilotPolicy(
+            ReplicaId self,
+            AutopilotRules rules,
+            Duration interval,
+            Function<NodeId, @Nullable String> zones) {
+        this.zones = zones;
         this.self = self;
         this.rules = rules;
         deadSamples = samples(rules.deadAfter(), interval);
@@ -144,8 +155,8 @@ public final class AutopilotPolicy {
         if (!rules.isBelowMinimum(members.voters().size() + members.joining().size())) {
             return null;
         }
-        NodeId standby = mostStableStandby(members);
-        return standby == null ? null : MembershipChange.builder().promote(standby.value());
+        ReplicaId standby = bestStandby(members, null);
+        return standby == null ? null : MembershipChange.builder().promote(standby.node().value());
     }
 
     private MembershipChange.@Nullable Builder repair(ReplicaId member, Membership members) {
@@ -161,17 +172,22 @@ public final class AutopilotPolicy {
             return MembershipChange.builder().replace(member.node().value());
         }
         return history.silent >= deadSamples && !member.isWitness()
-                ? retire(member, members)
+                ? retire(member, history.silent, members)
                 : null;
     }
 
-    private MembershipChange.@Nullable Builder retire(ReplicaId dead, Membership members) {
+    private MembershipChange.@Nullable Builder retire(
+            ReplicaId dead, long silent, Membership members) {
         String node = dead.node().value();
-        NodeId standby = mostStableStandby(members);
+        ReplicaId standby = bestStandby(members, dead);
         if (standby == null) {
             return mayShrink(dead, members) ? MembershipChange.builder().demote(node) : null;
         }
-        MembershipChange.Builder change = MembershipChange.builder().promote(standby.value());
+        if (silent < deadSamples + stableSamples && isWorthWaiting(standby, members, dead)) {
+            return null;
+        }
+        MembershipChange.Builder change =
+                MembershipChange.builder().promote(standby.node().value());
         if (members.isVoter(dead)) {
             return change.demote(node);
         }
@@ -179,12 +195,44 @@ public final class AutopilotPolicy {
         return members.joining().contains(dead) ? change.remove(node) : null;
     }
 
-    private @Nullable NodeId mostStableStandby(Membership members) {
+    /** Returns the stable standby that spreads the voters best, and of those the most stable. */
+    private @Nullable ReplicaId bestStandby(Membership members, @Nullable ReplicaId leaving) {
+        Comparator<MemberHistory> byZone =
+                Comparator.comparing(
+                        standby -> fit(standby.last.member(), members, leaving),
+                        ZoneFit.WORST_FIRST);
         return standbys(members).stream()
                 .filter(standby -> standby.keptUp >= stableSamples)
-                .max(Comparator.comparingLong(standby -> standby.keptUp))
-                .map(standby -> standby.last.member().node())
+                .max(byZone.thenComparingLong(standby -> standby.keptUp))
+                .map(standby -> standby.last.member())
                 .orElse(null);
+    }
+
+    /**
+     * Returns whether only a standby that responds, but is not stable yet, lets the group survive
+     * the loss of a zone. A healthy voter is never replaced, so a worse choice would last.
+     */
+    private boolean isWorthWaiting(ReplicaId best, Membership members, ReplicaId leaving) {
+        return !fit(best, members, leaving).spread().survives()
+                && standbys(members).stream()
+                        .filter(standby -> standby.silent < MemberHistory.MIN_SAMPLES)
+                        .anyMatch(
+                                standby ->
+                                        fit(standby.last.member(), members, leaving)
+                                                .spread()
+                                                .survives());
+    }
+
+    private ZoneFit fit(ReplicaId standby, Membership members, @Nullable ReplicaId leaving) {
+        List<ReplicaId> staying = new ArrayList<>(members.voters());
+        staying.addAll(members.joining());
+        staying.remove(leaving);
+        return ZoneFit.of(standby, staying, zones, this::isDead);
+    }
+
+    private boolean isDead(NodeId node) {
+        MemberHistory history = histories.get(node);
+        return history != null && history.silent >= deadSamples;
     }
 
     /** A group does not shrink while a standby may still catch up. */

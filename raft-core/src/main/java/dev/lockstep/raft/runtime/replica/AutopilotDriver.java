@@ -7,6 +7,7 @@ import dev.lockstep.raft.core.autopilot.MemberSample;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerProgress;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
@@ -17,6 +18,7 @@ import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.RaftListener;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -58,26 +60,33 @@ public final class AutopilotDriver implements RaftListener {
             CoreDriver driver,
             GroupHandle handle,
             StatusPublisher publisher,
-            AutopilotRules rules) {
+            AutopilotRules rules,
+            Function<NodeId, @Nullable String> zones) {
         this.driver = driver;
         this.publisher = publisher;
         core = driver.core();
         this.handle = handle;
-        policy = new AutopilotPolicy(core.self(), rules, driver.options().electionTimeout());
+        policy = new AutopilotPolicy(core.self(), rules, driver.options().electionTimeout(), zones);
         intervalNanos = driver.options().electionTimeout().toNanos();
     }
 
     /**
      * Runs the autopilot for a group from when it is open until it stops. Thread-safe.
      *
+     * @param zones returns a node's zone, or null if it is unknown
      * @param joinAsLearner run if the replica is a listed standby that has never held an entry
      */
-    public static void attach(GroupHandle group, AutopilotRules rules, Runnable joinAsLearner) {
+    public static void attach(
+            GroupHandle group,
+            AutopilotRules rules,
+            Function<NodeId, @Nullable String> zones,
+            Runnable joinAsLearner) {
         group.lifecycle()
                 .submit(
                         false,
                         open -> {
-                            new AutopilotDriver(open.driver(), group, open.publisher(), rules)
+                            new AutopilotDriver(
+                                            open.driver(), group, open.publisher(), rules, zones)
                                     .listen();
                             ReplicaId self = open.core().self();
                             if (rules.standbys().contains(self.node())

@@ -19,6 +19,8 @@ import dev.lockstep.raft.testkit.wire.WireRoundTrip;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +41,7 @@ public final class SimulatedCluster {
     private final List<SimulatedMachine> machines = new ArrayList<>();
 
     private final ArrayDeque<SimulatedMachine> spares = new ArrayDeque<>();
+    private final Map<NodeId, String> zones = new TreeMap<>();
     private int processCount;
     private boolean shortOfMemory;
     private @Nullable AutopilotOptions autopilot;
@@ -105,6 +108,11 @@ public final class SimulatedCluster {
         autopilot = options;
     }
 
+    /** Sets the zone that a node names from its next boot. */
+    public void setZone(NodeId node, String zone) {
+        zones.put(node, zone);
+    }
+
     /** Gives hosts that boot from now on a {@link MemoryShortage}. */
     public void enableMemoryShortage() {
         shortOfMemory = true;
@@ -114,10 +122,14 @@ public final class SimulatedCluster {
         return shortOfMemory;
     }
 
-    RaftHost.Builder hostBuilder() {
+    RaftHost.Builder hostBuilder(NodeId node) {
         long memoryBytes =
                 shortOfMemory ? MemoryBudget.MIN_LIMIT_BYTES : SimulatedProcess.MEMORY_BYTES;
         RaftHost.Builder builder = RaftHost.builder().memoryBytes(memoryBytes);
+        String zone = zones.get(node);
+        if (zone != null) {
+            builder.zone(zone);
+        }
         return autopilot == null ? builder : builder.autopilot(autopilot);
     }
 

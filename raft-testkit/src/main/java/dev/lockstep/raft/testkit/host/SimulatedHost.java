@@ -108,7 +108,7 @@ final class SimulatedHost {
                                         .withSegmentBytes(SEGMENT_BYTES)
                                         .withLogBytes(LOG_BYTES));
         RaftHost running =
-                cluster.hostBuilder()
+                cluster.hostBuilder(machine.node())
                         .cluster("simulation")
                         .node(machine.node().value())
                         .peers(cluster.peers())

@@ -48,6 +48,7 @@ class AutopilotTest {
                     .withDeadAfter(Duration.ofSeconds(20))
                     .withStableAfter(Duration.ofSeconds(4))
                     .withStandbys("n4");
+    private final Map<String, String> zones = new TreeMap<>();
     private RaftOptions options;
     private int groups = 1;
     private int boots;
@@ -108,6 +109,9 @@ class AutopilotTest {
                                         .electionPriority(node.equals("n1") ? 100 : 99)
                                         .build())
                         .listener(listener);
+        if (zones.containsKey(node)) {
+            builder.zone(zones.get(node));
+        }
         RaftHost host = (autopilot == null ? builder : builder.autopilot(autopilot)).start();
         for (int i = 0; i < groups; i++) {
             host.open("g" + i, new Sum());
@@ -146,6 +150,44 @@ class AutopilotTest {
 
     private static String names(List<ReplicaId> replicas) {
         return String.join(" ", replicas.stream().map(each -> each.node().value()).toList());
+    }
+
+    @Test
+    void zoneStaysKnownWhileItsHostIsDownAndFollowsARestart() throws IOException {
+        zones.putAll(Map.of("n1", "a", "n3", "c"));
+        start(false);
+        NodeId n3 = NodeId.of("n3");
+        kill("n3");
+        kill("n1");
+        boot("n1");
+        pass(5);
+        assertThat(hosts.get("n1").zone(NodeId.of("n1"))).contains("a");
+        assertThat(hosts.get("n1").zone(NodeId.of("n2"))).isEmpty();
+        assertThat(hosts.get("n1").zone(n3)).contains("c");
+        assertThat(hosts.get("n1").attributes(NodeId.of("n1"))).isEmpty();
+
+        for (String zone : new String[] {null, "d"}) {
+            zones.compute("n3", (node, old) -> zone);
+            boot("n3");
+            pass(5);
+            assertThat(hosts.get("n1").zone(n3).orElse(null)).isEqualTo(zone);
+            kill("n3");
+        }
+    }
+
+    @Test
+    void losingAVoterAndThenItsReplacementKeepsTheLeader() throws IOException {
+        zones.putAll(Map.of("n1", "a", "n2", "b", "n3", "c", "n4", "c"));
+        start(false);
+        long before = members().index();
+        long term = hosts.get("n1").group("g0").status().term();
+        kill("n3");
+        assertThat(time.runUntil(() -> members().index() > before, 30 * SECOND)).isTrue();
+        kill("n4");
+        pass(10);
+        assertThat(members().committed()).isTrue();
+        assertThat(hosts.get("n1").group("g0").status().term()).isEqualTo(term);
+        assertThat(hosts.get("n2").group("g0").status().leader()).isEqualTo(NodeId.of("n1"));
     }
 
     @ParameterizedTest
