@@ -12,6 +12,7 @@ import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.node.HostExtension;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Clock;
@@ -148,9 +149,11 @@ public final class KvNode implements AutoCloseable {
             InetSocketAddress redis,
             @Nullable InetSocketAddress http,
             long maxMemoryBytes,
-            ClientSettings clients)
+            ClientSettings clients,
+            HostExtension... extensions)
             throws IOException {
         RaftHost.Builder builder = config.hostBuilder().applicationVersion(applicationVersion);
+        List.of(extensions).forEach(builder::extension);
         if (http != null) {
             builder.extension(AdminConfig.builder(config).listen(http).build());
         }

@@ -109,7 +109,14 @@ public final class Server implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
 
     public static void main(String[] args) {
-        System.exit(run(new PrintWriter(System.err, true, Charset.defaultCharset()), args));
+        Runtime runtime = Runtime.getRuntime();
+        try {
+            runtime.exit(run(new PrintWriter(System.err, true, Charset.defaultCharset()), args));
+        } catch (RuntimeException | Error e) {
+            log.error("Exiting after an unexpected error. No acknowledged write is lost", e);
+        } finally {
+            runtime.halt(CommandLine.ExitCode.SOFTWARE); // the host's threads would keep it running
+        }
     }
 
     /** Runs the server until it stops and returns the exit code. */
@@ -204,7 +211,8 @@ public final class Server implements Callable<Integer> {
                             redis,
                             http,
                             maxMemoryBytes(),
-                            clients.load(sources));
+                            clients.load(sources),
+                            ExitOnJvmError.withCode(CommandLine.ExitCode.SOFTWARE));
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }
