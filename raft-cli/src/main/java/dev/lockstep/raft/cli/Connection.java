@@ -1,10 +1,9 @@
 package dev.lockstep.raft.cli;
 
+import dev.lockstep.raft.runtime.options.TextFile;
 import dev.lockstep.raft.transport.netty.tls.PemContext;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -96,8 +95,8 @@ final class Connection {
         Path file = file(tokenFile, "TOKEN_FILE");
         String token =
                 file == null
-                        ? variable("TOKEN")
-                        : Files.readString(file, StandardCharsets.ISO_8859_1).strip();
+                        ? TextFile.withoutByteOrderMark(variable("TOKEN"))
+                        : TextFile.read(file).strip();
         if (!token.matches("[ -~]*") || file != null && token.isEmpty()) {
             throw new IOException(
                     (file == null ? PREFIX + "TOKEN" : file)

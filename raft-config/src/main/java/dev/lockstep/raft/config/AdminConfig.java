@@ -4,7 +4,6 @@ import dev.lockstep.raft.admin.AdminServer;
 import dev.lockstep.raft.node.HostExtension;
 import dev.lockstep.raft.node.RaftHost;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Reads the {@code admin.*} keys. Only this class needs the optional dependency raft-admin. */
@@ -26,10 +25,10 @@ public final class AdminConfig {
         if (settings.has("admin.token") && settings.has("admin.token-file")) {
             throw TransportConfig.conflict(settings, "admin.token", "admin.token-file");
         }
-        settings.get("admin.listen", v -> builder.listen(Values.text(v)), builder);
-        settings.get("admin.advertise", v -> builder.advertise(Values.text(v)), builder);
+        settings.get("admin.listen", v -> builder.listen(Values.name(v)), builder);
+        settings.get("admin.advertise", v -> builder.advertise(Values.name(v)), builder);
         settings.get("admin.allowed-hosts", v -> builder.allowedHosts(Values.list(v)), builder);
-        settings.get("admin.token", v -> builder.token(Values.text(v)), builder);
+        settings.get("admin.token", v -> builder.token(Values.token(v, "admin.token")), builder);
         settings.get("admin.token-file", v -> builder.token(readToken(Values.path(v))), builder);
         builder.metricsPerGroup(settings.get("admin.metrics-per-group", Values::bool, true));
         Settings tls = ClientConfig.under(settings, "admin.tls.", "tls.");
@@ -49,7 +48,7 @@ public final class AdminConfig {
 
     private static String readToken(Path file) {
         try {
-            return Files.readString(file).strip();
+            return ConfigEntry.readSecret(file).strip();
         } catch (IOException e) {
             throw new IllegalArgumentException("cannot read the token: " + e, e);
         }

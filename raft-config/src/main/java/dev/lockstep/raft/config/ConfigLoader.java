@@ -50,7 +50,12 @@ public final class ConfigLoader {
      * @throws IOException if the file cannot be read or decoded
      */
     public ConfigLoader file(Path file) throws IOException {
-        return add(PropertiesFile.read(file));
+        return add(PropertiesFile.read(file, ConfigLoader::refuse));
+    }
+
+    /** Adds entries as one source. */
+    public ConfigLoader entries(List<ConfigEntry> entries) {
+        return add(entries.stream().map(ConfigEntry::toSetting).toList());
     }
 
     /** Adds properties, including their defaults. */
@@ -100,11 +105,7 @@ public final class ConfigLoader {
 
     /** Adds the variables that start with {@code LOCKSTEP_}, except Kubernetes service links. */
     public ConfigLoader environment(Map<String, String> variables) {
-        return environment(
-                variables,
-                message -> {
-                    throw new IllegalArgumentException(message);
-                });
+        return environment(variables, ConfigLoader::refuse);
     }
 
     /**
@@ -210,6 +211,10 @@ public final class ConfigLoader {
         } else {
             layer.add(new Setting(key, value == null ? "" : value, source));
         }
+    }
+
+    private static void refuse(String message) {
+        throw new IllegalArgumentException(message);
     }
 
     private static boolean hasPrefix(String key, String prefix) {

@@ -2,6 +2,7 @@ package dev.lockstep.raft.config;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -36,11 +37,18 @@ record KeyName(String group, String name) {
 
     /** Returns the known key that is most similar to an unknown one. */
     static String nearest(String spelling) {
+        return nearest(spelling, List.of());
+    }
+
+    /** Like {@link #nearest(String)}, but also considers an application's keys. */
+    static String nearest(String spelling, Collection<String> applicationKeys) {
+        List<String> hostKeys = new ArrayList<>(Keys.ALL);
+        hostKeys.addAll(applicationKeys);
         String nearest = "";
         double best = Double.MAX_VALUE;
         for (Split split : splits(spelling.replaceFirst("(?i)group(?=[._-])", "groups"))) {
             boolean forHost = split.group().isEmpty();
-            for (String name : forHost ? Keys.ALL : Keys.PER_GROUP) {
+            for (String name : forHost ? hostKeys : Keys.PER_GROUP) {
                 String withoutSection = name.substring(name.indexOf('.') + 1);
                 double distance =
                         Math.min(
@@ -60,6 +68,10 @@ record KeyName(String group, String name) {
 
     static String fold(String spelling) {
         return SEPARATOR.matcher(spelling).replaceAll("").toLowerCase(Locale.ROOT);
+    }
+
+    static String foldWithoutPrefix(String spelling) {
+        return fold(PREFIX.matcher(Values.strip(spelling)).replaceFirst(""));
     }
 
     /** Keeps the positions of separators, so that shard-1-11 and shard-11-1 stay distinct. */

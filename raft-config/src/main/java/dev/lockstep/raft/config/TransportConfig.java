@@ -102,7 +102,8 @@ record TransportConfig(NettyOptions options, @Nullable TlsOptions tls) {
     }
 
     private static char[] password(Settings settings, String store) {
-        return settings.get(store + "-password", Object::toString, "").toCharArray();
+        String key = store + "-password";
+        return settings.get(key, value -> Values.secret(value.toString(), key), "").toCharArray();
     }
 
     static IllegalArgumentException conflict(Settings settings, String one, String other) {

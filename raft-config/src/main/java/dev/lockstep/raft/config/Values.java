@@ -1,17 +1,20 @@
 package dev.lockstep.raft.config;
 
 import dev.lockstep.raft.runtime.options.OptionText;
+import dev.lockstep.raft.runtime.options.TextFile;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Parses values. Messages do not repeat the input, which could be a misplaced secret. */
 final class Values {
     private static final Pattern ADDRESS = Pattern.compile("(\\[[^\\]]+]|[\\w.-]+):(\\d{1,5})");
-    private static final Pattern SHELL_SYNTAX = Pattern.compile("^[\"'~]|\\s#|\\$\\{");
+    private static final Logger LOG = LoggerFactory.getLogger(Values.class);
 
     private Values() {}
 
@@ -21,6 +24,34 @@ final class Values {
 
     static String text(Object value) {
         return OptionText.text(value);
+    }
+
+    /** Reads a name or an address. */
+    static String name(Object value) {
+        String text = text(value);
+        String syntax = ForeignSyntax.inName(text).orElse(null);
+        if (syntax != null) {
+            throw new IllegalArgumentException(
+                    "the value has " + syntax + ", which is not interpreted; remove it");
+        }
+        return text;
+    }
+
+    /** Only warns, because a secret may have any character and its users already send it so. */
+    static String secret(String text, String origin) {
+        String secret = TextFile.withoutByteOrderMark(text);
+        ForeignSyntax.inSecret(secret)
+                .ifPresent(
+                        syntax ->
+                                LOG.warn(
+                                        "The secret in {} has {}. Nothing is interpreted: the whole value is the secret. Correct it if that is not intended.",
+                                        origin,
+                                        syntax));
+        return secret;
+    }
+
+    static String token(Object value, String key) {
+        return text(secret(text(value), key));
     }
 
     static boolean bool(Object value) {
@@ -47,29 +78,12 @@ final class Values {
         return Arrays.stream(value.toString().split(","))
                 .map(Values::strip)
                 .filter(item -> !item.isEmpty())
+                .map(Values::name)
                 .toArray(String[]::new);
     }
 
-    /** Never normalizes: only the file system knows where {@code link/..} leads. */
     static Path path(Object value) {
-        if (value instanceof Path path) {
-            return path;
-        }
-        String text = text(value);
-        if (text.contains("-----BEGIN") || text.startsWith("LS0tLS1CRUdJT")) { // PEM in Base64
-            throw new IllegalArgumentException("expected the path of a file, not its contents");
-        }
-        text = Locations.toPlainPath(text);
-        if (text.chars().anyMatch(Character::isISOControl)) {
-            throw new IllegalArgumentException(
-                    "the path has a control character; in a properties file, write \\ as \\\\ or /");
-        }
-        // Taken literally, these would start the host on a new, empty directory.
-        if (SHELL_SYNTAX.matcher(text).find()) {
-            throw new IllegalArgumentException(
-                    "quotes, ~, ${...} and trailing comments are not interpreted; give a plain path");
-        }
-        return Path.of(text);
+        return Locations.path(value, Path.of(""));
     }
 
     static InetSocketAddress address(Object value) {

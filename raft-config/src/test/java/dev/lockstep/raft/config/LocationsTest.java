@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LocationsTest {
     private static ConfigLoader loader(String directory) {
@@ -68,6 +70,73 @@ class LocationsTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Locations.dataDirectory(location, working))
                 .withMessageContainingAll("both", literal.toString());
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "\u201c/a\u201d",
+                "\u2018a\u2019",
+                "\u201ea\u201c",
+                "\u00aba\u00bb",
+                "`a`",
+                "/a\"",
+                "$HOME/a",
+                "/a/$USER",
+                "$(pwd)/a",
+                "%APPDATA%/a",
+                "{{ dir }}",
+                "/a ; note",
+                "/a; note",
+                "/a\u00a0# note",
+                "/a // note",
+                "/a;",
+                "=/a",
+                "\ufeff/a",
+                "/a\u200b"
+            })
+    void foreignSyntaxIsRejectedInPathsAndNames(String value) {
+        for (String key :
+                List.of(
+                        "storage.directory",
+                        "storage.snapshot-directory",
+                        "backup.directory",
+                        "admin.token-file",
+                        "admin.advertise",
+                        "admin.allowed-hosts")) {
+            ConfigLoader loader =
+                    loader("a").map(Map.of("admin.listen", "127.0.0.1:0", key, value));
+            assertThatIllegalArgumentException()
+                    .isThrownBy(loader::load)
+                    .withMessageContainingAll(key, "not interpreted");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/a b/c", "/o'neil/a", "/c$/a", "/a#1", "/a;b", "/PROGRA~1", "/50%/a"})
+    void unusualButPlainPathsAreAccepted(String path) {
+        assertThat(loader(path).load().directory()).isEqualTo(Path.of(path));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"$HOME/a", "a ; note", "a # note", "'a'"})
+    void existingDirectoryWithForeignSyntaxStaysInUse(String name, @TempDir Path working)
+            throws IOException {
+        Path literal = Files.createDirectories(working.resolve(name));
+        assertThat(Locations.dataDirectory(name, working)).isEqualTo(Path.of(name));
+        assertThat(Locations.path(literal + "/new", working)).isEqualTo(literal.resolve("new"));
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Locations.path(literal + "/$NEW", working));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a ", "a\r", "a\tb"})
+    @DisabledOnOs(OS.WINDOWS)
+    void dataUnderANameWithWhiteSpaceStaysInUse(String name, @TempDir Path working)
+            throws IOException {
+        Path literal = Files.createDirectory(working.resolve(name));
+        Files.createFile(literal.resolve("identity"));
+        assertThat(Locations.dataDirectory(name, working)).isEqualTo(literal);
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.lockstep.examples.kv;
 import dev.lockstep.examples.kv.command.ClientSettings;
 import dev.lockstep.examples.kv.notification.EventClasses;
 import dev.lockstep.examples.kv.protocol.Password;
+import dev.lockstep.raft.config.ConfigEntry;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -60,14 +61,17 @@ final class ClientOptions {
 
     private @Nullable Password password() throws IOException {
         if (passwordFile == null) {
-            return password == null ? null : new Password(password);
+            return password == null
+                    ? null
+                    : new Password(
+                            new ConfigEntry("requirepass", password, "server option").secret());
         }
         if (password != null) {
             throw new IllegalArgumentException(
                     "--requirepass and --requirepass-file are both set; remove one");
         }
         try {
-            return new Password(Files.readString(passwordFile).replaceFirst("[\r\n]+\\z", ""));
+            return new Password(ConfigEntry.readSecret(passwordFile));
         } catch (IOException e) {
             throw new IOException("cannot read --requirepass-file " + passwordFile + ": " + e, e);
         }

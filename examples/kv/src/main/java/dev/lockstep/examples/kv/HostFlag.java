@@ -1,7 +1,6 @@
 package dev.lockstep.examples.kv;
 
 import dev.lockstep.raft.config.HostConfig;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.OptionSpec;
@@ -95,10 +94,9 @@ record HostFlag(String name, String key, String label, String description) {
     }
 
     /** Converts the forms that the server accepts but the loader would reject as ambiguous. */
-    Object convert(String value) {
+    String convert(String value) {
         return switch (label) {
             case "TIME" -> value.matches("[+-]?\\d+") ? value + "ms" : value;
-            case "DIR", "FILE" -> value.contains("-----BEGIN") ? value : Path.of(value);
             case "" -> value.isEmpty() ? "false" : value;
             default -> value;
         };

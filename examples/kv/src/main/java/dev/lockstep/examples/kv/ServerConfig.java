@@ -1,20 +1,20 @@
 package dev.lockstep.examples.kv;
 
 import dev.lockstep.examples.kv.server.KvServer;
+import dev.lockstep.raft.config.ConfigEntry;
 import dev.lockstep.raft.config.ConfigLoader;
 import dev.lockstep.raft.config.HostConfig;
 import java.io.IOException;
-import java.io.StringReader;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,19 +42,15 @@ final class ServerConfig implements IDefaultValueProvider {
     }
 
     void addFile(Path file) throws IOException {
-        Properties properties = new Properties();
+        List<ConfigEntry> entries;
         try {
-            properties.load(new StringReader(Files.readString(file).replaceFirst("^\\uFEFF", "")));
-        } catch (IOException | IllegalArgumentException e) {
-            throw new IOException("cannot read " + file + " as UTF-8 properties: " + e, e);
+            entries = ConfigEntry.read(file, log::warn);
+        } catch (IOException e) {
+            throw new IOException("cannot read " + file + ": " + e, e);
         }
-        Map<String, String> values = new TreeMap<>();
-        properties
-                .stringPropertyNames()
-                .forEach(key -> values.put(key, properties.getProperty(key)));
-        Map<String, String> others = takeOptions(values, file.toString());
-        others.keySet().forEach(key -> rejectMisspelledOption(key, file));
-        loader.map(others, file.toString());
+        List<ConfigEntry> others = takeOptions(entries, file.toString());
+        others.forEach(this::rejectMisspelledOption);
+        loader.entries(others);
     }
 
     /** Only warns about unknown variables: scripts around the server may use the prefix too. */
@@ -65,8 +61,12 @@ final class ServerConfig implements IDefaultValueProvider {
         values.remove("LOCKSTEP_VERSION"); // common in container images, and not --version
         // Kubernetes sets LOCKSTEP_REDIS_PORT=tcp://... for a service named lockstep-redis.
         values.values().removeIf(value -> value.isBlank() || value.startsWith("tcp://"));
+        List<ConfigEntry> entries = new ArrayList<>();
+        values.forEach((name, value) -> entries.add(new ConfigEntry(name, value, "environment")));
         loader.environment(
-                takeOptions(values, "environment"), message -> log.warn("Ignoring {}", message));
+                takeOptions(entries, "environment").stream()
+                        .collect(Collectors.toMap(ConfigEntry::key, ConfigEntry::value)),
+                message -> log.warn("Ignoring {}", message));
     }
 
     /** Adds the parsed command line and returns the result. */
@@ -120,8 +120,8 @@ final class ServerConfig implements IDefaultValueProvider {
     }
 
     /** Applies the entries that have a command-line option, and returns the others. */
-    private Map<String, String> takeOptions(Map<String, String> values, String source) {
-        Map<String, String> others = new TreeMap<>(values);
+    private List<ConfigEntry> takeOptions(List<ConfigEntry> entries, String source) {
+        List<ConfigEntry> others = new ArrayList<>(entries);
         for (OptionSpec option : command.options()) {
             String name = option.longestName();
             HostFlag flag =
@@ -129,37 +129,37 @@ final class ServerConfig implements IDefaultValueProvider {
                             .filter(each -> each.name().equals(name))
                             .findAny()
                             .orElse(null);
-            List<String> spellings = List.of(fold(name), fold(flag == null ? name : flag.key()));
-            Map<String, String> found = new TreeMap<>(values);
-            found.keySet().removeIf(key -> !spellings.contains(fold(key)));
-            if (found.values().stream().map(String::trim).distinct().count() > 1) {
+            String key = flag == null ? name : flag.key();
+            List<ConfigEntry> found =
+                    entries.stream().filter(each -> each.hasKey(name) || each.hasKey(key)).toList();
+            if (found.stream().map(entry -> entry.value().trim()).distinct().count() > 1) {
                 throw new IllegalArgumentException(
-                        found.keySet()
-                                + " ("
-                                + source
-                                + ") give one option different values; remove one");
+                        found + " give one option different values; remove one");
             }
-            found.forEach(
-                    (key, value) -> {
-                        others.remove(key);
-                        if (flag == null) {
-                            defaults.put(name, value.trim());
-                        } else {
-                            String expanded = expand(value.trim());
-                            if (expanded != null) {
-                                add(flag, expanded, key + " in " + source);
-                            }
-                        }
-                    });
+            others.removeAll(found);
+            for (ConfigEntry entry : found) {
+                if (flag == null) {
+                    defaults.put(name, entry.value().trim());
+                } else {
+                    String expanded = expand(entry.value().trim());
+                    if (expanded != null) {
+                        add(flag, expanded, entry.key() + " in " + entry.source());
+                    }
+                }
+            }
         }
-        warnOfClientServerKeys(others.keySet(), source);
+        warnOfClientServerKeys(others, source);
         return others;
     }
 
     /** Only warns, because a configuration with these keys must keep starting after an upgrade. */
-    private static void warnOfClientServerKeys(Set<String> keys, String source) {
+    private static void warnOfClientServerKeys(List<ConfigEntry> entries, String source) {
         List<String> unused =
-                keys.stream().filter(key -> fold(key).startsWith("clientserver")).toList();
+                ConfigLoader.keys().stream()
+                        .filter(key -> key.startsWith("client-server."))
+                        .flatMap(key -> entries.stream().filter(entry -> entry.hasKey(key)))
+                        .map(ConfigEntry::key)
+                        .toList();
         if (!unused.isEmpty()) {
             log.warn(
                     "Ignoring {} ({}): this server serves only Redis clients. Set their port,"
@@ -187,27 +187,14 @@ final class ServerConfig implements IDefaultValueProvider {
     }
 
     /** The loader can suggest only its own keys. */
-    private void rejectMisspelledOption(String key, Path file) {
-        Set<String> variants = deletions(fold(key));
-        for (OptionSpec option : command.options()) {
-            String name = option.longestName().substring(2);
-            if (deletions(fold(name)).stream().anyMatch(variants::contains)) {
-                throw new IllegalArgumentException(
-                        file + " has an unknown option: " + key + "; did you mean '" + name + "'?");
-            }
+    private void rejectMisspelledOption(ConfigEntry entry) {
+        List<String> names =
+                command.options().stream().map(each -> each.longestName().substring(2)).toList();
+        String nearest = entry.nearestOf(names).orElse(null);
+        if (nearest != null) {
+            throw new IllegalArgumentException(
+                    "%s has an unknown option: %s; did you mean '%s'?"
+                            .formatted(entry.source(), entry.key(), nearest));
         }
-    }
-
-    /** Two words that are one typo apart share an element of this set. */
-    private static Set<String> deletions(String word) {
-        Set<String> variants = new HashSet<>(Set.of(word));
-        for (int i = 0; i < word.length(); i++) {
-            variants.add(word.substring(0, i) + word.substring(i + 1));
-        }
-        return variants;
-    }
-
-    private static String fold(String key) {
-        return key.toLowerCase(Locale.ROOT).replaceAll("^lockstep[._-]|[._-]", "");
     }
 }

@@ -39,12 +39,12 @@ class ClientOptionsTest {
 
     @Test
     void passwordComesFromOptionFileOrEnvironment() throws IOException {
-        Path file = Files.writeString(directory.resolve("password"), "se$$cret\n");
+        Path file = Files.writeString(directory.resolve("password"), "\ufeffse$$cret\r\n");
         assertThat(
                         List.of(
                                 load(Map.of(), "--requirepass=se$$cret"),
                                 load(Map.of(), "--requirepass-file=" + file),
-                                load(Map.of("LOCKSTEP_REQUIREPASS", "se$$cret"))))
+                                load(Map.of("LOCKSTEP_REQUIREPASS", "\ufeffse$$cret"))))
                 .allMatch(settings -> settings.password().matches(Payload.of("se$$cret")));
     }
 

@@ -96,12 +96,23 @@ class ServerConfigTest {
     @ParameterizedTest
     @CsvSource({
         "storage.directory=y,different values",
+        "data=$HOME/kv,a variable",
+        "data=\"kv\",quotation mark",
+        "data=kv # note,line 5",
         "redis-prot=1,redis-port",
         "lease-raeds=true,lease-reads",
         "groups.kv.max-payload-bytes=1MiB,largest command"
     })
     void rejectsMistakesInTheFile(String entry, String message) {
         assertThatThrownBy(() -> load(entry, Map.of())).hasMessageContaining(message);
+    }
+
+    @Test
+    void flagsAndVariablesAreCheckedLikeTheFile() {
+        assertThatThrownBy(() -> load("", Map.of(), "--data=~/kv"))
+                .hasMessageContainingAll("--data", "plain path");
+        assertThatThrownBy(() -> load("", Map.of("LOCKSTEP_DATA", "$HOME/kv")))
+                .hasMessageContainingAll("LOCKSTEP_DATA", "plain path");
     }
 
     @Test

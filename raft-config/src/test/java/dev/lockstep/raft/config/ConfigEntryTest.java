@@ -1,0 +1,56 @@
+package dev.lockstep.raft.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ConfigEntryTest {
+    @TempDir private Path directory;
+
+    private Path write(String text, String charset) throws IOException {
+        return Files.write(directory.resolve("file"), text.getBytes(charset));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+    void byteOrderMarkAndLineEndAreNotPartOfASecret(String charset) throws IOException {
+        assertThat(ConfigEntry.readSecret(write("\ufeffs\u00e9cret \r\n", charset)))
+                .isEqualTo("s\u00e9cret ");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ISO-8859-1", "UTF-16LE", "X-UTF-32LE-BOM"})
+    void secretInAnotherEncodingIsRefused(String charset) throws IOException {
+        Path file = write(charset.startsWith("ISO") ? "s\u00e9cret" : "secret", charset);
+        assertThatIOException()
+                .isThrownBy(() -> ConfigEntry.readSecret(file))
+                .withMessageContainingAll(file.toString(), "save it as UTF-8");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"\"a\"", "\u201ca\u201d", "$TOKEN", "${TOKEN}", "a # note"})
+    void doubtfulSecretIsDetectedButUnchanged(String secret) {
+        assertThat(ForeignSyntax.inSecret(secret)).isPresent();
+        assertThat(new ConfigEntry("key", secret, "test").secret()).isEqualTo(secret);
+    }
+
+    @Test
+    void doubtfulLinesAreReportedAndReadAsPropertiesDoes() throws IOException {
+        List<String> doubts = new ArrayList<>();
+        Path file = write("a=hunter1\na=hunter\\2\nb\n", "UTF-8");
+        assertThat(ConfigEntry.read(file, doubts::add))
+                .containsExactly(
+                        new ConfigEntry("a", "hunter2", file + ", line 2"),
+                        new ConfigEntry("b", "", file + ", line 3"));
+        assertThat(doubts).hasSize(3).noneMatch(message -> message.contains("hunter"));
+    }
+}
