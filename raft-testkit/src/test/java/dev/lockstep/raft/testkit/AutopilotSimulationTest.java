@@ -11,6 +11,7 @@ import dev.lockstep.raft.testkit.application.Registers;
 import dev.lockstep.raft.testkit.check.Operation;
 import dev.lockstep.raft.testkit.host.SimulatedCluster;
 import dev.lockstep.raft.testkit.host.SimulatedMachine;
+import dev.lockstep.raft.testkit.net.NetworkFaults;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
 import dev.lockstep.raft.testkit.sim.VirtualTime;
 import dev.lockstep.raft.testkit.workload.Workload;
@@ -63,12 +64,15 @@ class AutopilotSimulationTest {
                 seed,
                 true,
                 () -> {
+                    // A standby that lags for too long is rightly passed over.
+                    cluster.network().setFaults(NetworkFaults.NONE);
                     // Without zones, n4 would be chosen among equally stable standbys.
                     SimulatedMachine dead = cluster.machines().get(1);
                     dead.losePower();
                     await("the replacement", () -> isRepaired() && !votes(dead));
                     assertThat(cluster.machines().stream().filter(this::votes).map(this::zone))
                             .containsExactlyInAnyOrder("a", "b", "c");
+                    cluster.network().setFaults(cluster.setup().network());
                     dead.boot();
 
                     String lost = random.pick(ZONES);

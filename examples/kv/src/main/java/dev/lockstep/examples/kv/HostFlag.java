@@ -25,6 +25,11 @@ record HostFlag(String name, String key, String label, String description) {
     private static final List<HostFlag> OPTIONAL =
             List.of(
                     new HostFlag(
+                            "--zone",
+                            "zone",
+                            "NAME",
+                            "This node's availability zone or rack (none)."),
+                    new HostFlag(
                             "--listed-peers-only",
                             "transport.listed-peers-only",
                             "",

@@ -43,6 +43,7 @@ class ServerOptionsTest {
         assertRefuses(
                 2, "bytes per second must be positive", with("--snapshot-bytes-per-second=-1"));
         assertRefuses(2, "keptLogBytes", with("--kept-log-bytes=-1"));
+        assertRefuses(2, "a zone name", with("--zone=eu west"));
         assertRefuses(2, "cacheBytes", with("--cache-bytes=-1"));
     }
 
