@@ -44,7 +44,8 @@ public final class DiskFullDetector {
 
     private static boolean isReadOnly(Path path) {
         try {
-            return store(path).isReadOnly();
+            Path existing = existing(path);
+            return !Files.isWritable(existing) && MountTable.isReadOnly(existing);
         } catch (IOException | SecurityException e) {
             return false;
         }
@@ -54,7 +55,7 @@ public final class DiskFullDetector {
     static long usableBytes(Path directory) throws IOException {
         FileStore store;
         try {
-            store = store(directory);
+            store = Files.getFileStore(existing(directory));
         } catch (IOException e) {
             // Finding the store needs a file descriptor, and this does not.
             File file = directory.toFile();
@@ -66,9 +67,9 @@ public final class DiskFullDetector {
         return store.getTotalSpace() > 0 ? store.getUsableSpace() : Long.MAX_VALUE;
     }
 
-    private static FileStore store(Path path) throws IOException {
+    private static Path existing(Path path) {
         Path parent = path.getParent();
-        return Files.getFileStore(Files.exists(path) || parent == null ? path : parent);
+        return Files.exists(path) || parent == null ? path : parent;
     }
 
     private static List<String> messages() {
