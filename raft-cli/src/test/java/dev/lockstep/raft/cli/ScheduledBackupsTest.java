@@ -3,14 +3,17 @@ package dev.lockstep.raft.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.lockstep.raft.backup.BackupStatus;
 import dev.lockstep.raft.backup.ScheduledBackups;
 import dev.lockstep.raft.cli.CounterCluster.Counter;
 import dev.lockstep.raft.model.ClusterId;
+import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.node.Backup;
 import dev.lockstep.raft.node.BackupSet;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Clock;
@@ -83,6 +86,44 @@ class ScheduledBackupsTest {
         assertThat(Directories.list(first)).containsExactly(note);
         assertThat(BackupSet.verify(pinned)).hasSize(1);
         assertThat(sets("Z")).hasSize(3);
+    }
+
+    @Test
+    void lowerKeepFreesSpaceBeforeTheNextSet() throws IOException {
+        start("data", "a");
+        Path newest = nextSet();
+        host.close();
+        host = cluster.start("n1", directory.resolve("data"), schedule().keep(1).build());
+        host.open("a", new Counter());
+        SOON.until(() -> sets("Z").equals(List.of(newest)));
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void backupsLeaveTheSpaceThatTheLogNeeds() throws Exception {
+        String[] mount = {"mount", "-t", "tmpfs", "-o", "size=32m", "tmpfs", volume.toString()};
+        assumeTrue(new ProcessBuilder(mount).start().waitFor() == 0, "needs the right to mount");
+        try {
+            Path good = start("backups/data", "a");
+            Path other = Files.write(volume.resolve("other"), new byte[16 << 20]);
+            nanos.addAndGet(INTERVAL.toNanos());
+            SOON.until(() -> status().lastFailure() != null);
+            assertThat(status().lastFailure())
+                    .contains("storage, which needs 16 MiB", "backup.keep");
+            try (Backup backup = host.group("a").backup().join()) {
+                assertThatThrownBy(() -> backup.saveTo(volume.resolve("a.backup"), true))
+                        .isInstanceOf(DiskFullException.class);
+            }
+            try (Backup backup = host.group("a").backup().join()) {
+                backup.saveTo(directory.resolve("on-another-volume.backup"), false);
+            }
+            assertThat(BackupSet.verify(good)).hasSize(1);
+            Files.delete(other);
+            awaitSetOtherThan(good);
+        } finally {
+            cluster.close();
+            new ProcessBuilder("umount", "-l", volume.toString()).start().waitFor();
+        }
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.backup;
 
+import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.RaftGroup;
@@ -33,6 +34,7 @@ final class BackupScheduler {
     private final BackupPolicy policy;
     private final Clock clock;
     private final SetArchive archive;
+    private final int keep;
     private final long intervalMillis;
     private final long pollMillis;
     private final long startedNanos;
@@ -50,6 +52,7 @@ final class BackupScheduler {
         this.clock = clock;
         node = host.identity().node();
         archive = new SetArchive(policy.directory(), host.identity().cluster() + "@" + node);
+        keep = policy.keep();
         intervalMillis = policy.interval().toMillis();
         pollMillis = Math.min(intervalMillis / 10, MAX_POLL_MILLIS);
         startedNanos = clock.nanoTime();
@@ -101,8 +104,7 @@ final class BackupScheduler {
             return true;
         } catch (IOException | RuntimeException | Error e) { // an Error must not end the schedule
             if (!stopped) {
-                // The JDK's subclasses often have only a path as their message.
-                lastFailure = e.getClass() == IOException.class ? e.getMessage() : e.toString();
+                lastFailure = describe(e);
                 LOG.warn(
                         "{}: scheduled backup to {} failed: {}",
                         node,
@@ -169,6 +171,10 @@ final class BackupScheduler {
             if (good != null && ageMillis(good) < intervalMillis) {
                 lastFailure = null;
             }
+            // On a full volume, the next set may fit only after this.
+            if (good != null && historiesKnown) {
+                archive.retainUpTo(good.set(), keep);
+            }
         }
         if (good == null || ageMillis(good) >= intervalMillis) {
             backUp();
@@ -182,8 +188,7 @@ final class BackupScheduler {
         try (lock) {
             StoredSet unfinished = archive.next(started);
             try {
-                SetWriter writer = new SetWriter(host, policy, failure -> lastFailure = failure);
-                SetWriter.Result result = writer.write(unfinished.path());
+                SetWriter.Result result = write(unfinished);
                 if (result.failure() != null) {
                     if (!result.saved().isEmpty()) {
                         archive.retainIncomplete(
@@ -195,11 +200,40 @@ final class BackupScheduler {
                 lastFailure = null;
                 lastGood = new GoodSet(set, nanos);
                 LOG.info("{}: saved {} groups to {}", node, result.saved().size(), set.path());
-                archive.retain(policy.keep(), result.saved());
+                archive.retain(keep, result.saved());
             } finally {
                 unfinished.delete();
             }
         }
+    }
+
+    private SetWriter.Result write(StoredSet set) throws IOException, InterruptedException {
+        try {
+            return new SetWriter(host, policy, failure -> lastFailure = failure).write(set.path());
+        } catch (DiskFullException e) {
+            throw new IOException(e.getMessage() + " " + spaceRemedy(), e);
+        } catch (IOException e) {
+            throw new IOException(
+                    "cannot write "
+                            + set.path()
+                            + ": "
+                            + describe(e)
+                            + ". If the volume is full, enlarge it. "
+                            + spaceRemedy(),
+                    e);
+        }
+    }
+
+    private String spaceRemedy() {
+        return "Earlier sets are intact"
+                + (keep > 1
+                        ? "; to delete the oldest, lower backup.keep (" + keep + ") and restart."
+                        : ".");
+    }
+
+    /** The JDK's subclasses often have only a path as their message. */
+    private static String describe(Throwable e) {
+        return e.getClass() == IOException.class ? String.valueOf(e.getMessage()) : e.toString();
     }
 
     /** The wall clock may be set back, and the monotonic clock may pause during a suspension. */

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>Each host writes to its own subdirectory, {@code CLUSTER@NODE}. All I/O runs on one thread of
- * this extension, so a full, missing or hung volume affects only the backups.
+ * this extension, so a full, missing or hung volume affects only the backups. On a volume that the
+ * host's storage uses too, a set fails rather than take the space that the storage needs.
  *
  * <p>An instance serves one host. This class is thread-safe.
  */

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * One host's sets, and their retention. Sets are ordered by number, never by time. A set is deleted
  * only in favor of one that shares a group's history with it, so a cluster that was created again
- * under the same name leaves the old one's sets alone.
+ * under the same name leaves the old one's sets alone. An {@linkplain StoredSet#isAltered altered}
+ * set is never deleted.
  */
 final class SetArchive {
     private final Path volume;
@@ -67,13 +68,36 @@ final class SetArchive {
      * one with the most groups that the new set lacks stays: the host may have lost these groups.
      */
     void retain(int keep, Map<GroupId, UUID> histories) throws IOException {
+        retain(list(), keep, histories);
+    }
+
+    /**
+     * Repeats the retention that followed a set, because {@code keep} may be lower now. Later sets
+     * are neither counted nor deleted: they are corrupt or incomplete, but have newer data.
+     */
+    void retainUpTo(StoredSet verified, int keep) throws IOException {
+        List<StoredSet> sets =
+                list().stream().filter(set -> set.number() <= verified.number()).toList();
+        if (sets.size() > keep) {
+            Closeable lock = lock();
+            try (lock) {
+                retain(sets, keep, verified.histories());
+            }
+        }
+    }
+
+    private static void retain(List<StoredSet> sets, int keep, Map<GroupId, UUID> histories)
+            throws IOException {
         int kept = 0;
         List<StoredSet> expired = new ArrayList<>();
         StoredSet fullest = null;
         long mostLacking = 0;
-        for (StoredSet set : list()) {
+        for (StoredSet set : sets) {
             if (set.sharesHistory(histories)) {
                 if (set.state() != State.GOOD || kept == keep) {
+                    if (set.isAltered()) {
+                        continue;
+                    }
                     expired.add(set);
                     long lacking = set.state() == State.GOOD ? set.countOutside(histories) : 0;
                     if (lacking > mostLacking) {
@@ -83,7 +107,7 @@ final class SetArchive {
                 } else if (set.hasAllFiles()) {
                     kept++;
                 }
-            } else if (set.hasNoBackups()) { // its deletion was interrupted
+            } else if (set.hasNoBackups() && !set.isAltered()) { // its deletion was interrupted
                 expired.add(set);
             }
         }
@@ -98,7 +122,8 @@ final class SetArchive {
         for (StoredSet set : list()) {
             if (set.state() == State.INCOMPLETE
                     && set.number() != newest.number()
-                    && set.sharesHistory(histories)) {
+                    && set.sharesHistory(histories)
+                    && !set.isAltered()) {
                 sets.add(set);
                 largest = set.savedGroups().size() > largest.savedGroups().size() ? set : largest;
             }

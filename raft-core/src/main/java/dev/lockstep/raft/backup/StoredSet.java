@@ -3,6 +3,7 @@ package dev.lockstep.raft.backup;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.node.BackupSet;
 import dev.lockstep.raft.runtime.backup.BackupFile;
+import dev.lockstep.raft.runtime.backup.BackupHeader;
 import dev.lockstep.raft.runtime.backup.BackupJournal;
 import dev.lockstep.raft.runtime.backup.BackupManifest;
 import dev.lockstep.raft.runtime.backup.BackupReader;
@@ -18,6 +19,8 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -34,6 +37,14 @@ record StoredSet(Path parent, long number, Instant started, State state) {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT)
                     .withZone(ZoneOffset.UTC);
+
+    /** The files of a set besides its backups, in the order of their deletion. */
+    private static final List<String> METADATA =
+            List.of(
+                    BackupJournal.FILE,
+                    BackupSetLock.FILE,
+                    BackupManifest.FILE + ".unfinished",
+                    BackupManifest.FILE);
 
     enum State {
         /** Being written, or left by a crash. */
@@ -72,8 +83,12 @@ record StoredSet(Path parent, long number, Instant started, State state) {
 
     /** Reads the history of the group in a backup file. */
     static UUID historyOf(Path file) throws IOException {
+        return headerOf(file).founding();
+    }
+
+    private static BackupHeader headerOf(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
-            return BackupReader.peek(in).founding();
+            return BackupReader.peek(in);
         }
     }
 
@@ -92,7 +107,7 @@ record StoredSet(Path parent, long number, Instant started, State state) {
     }
 
     boolean exists() {
-        return BackupManifest.existsIn(path());
+        return BackupManifest.existsIn(path()) || isAltered();
     }
 
     /** Returns the groups that the manifest records, or none if it is unreadable. */
@@ -115,6 +130,59 @@ record StoredSet(Path parent, long number, Instant started, State state) {
         } catch (IOException e) {
             return false;
         }
+    }
+
+    /**
+     * Returns whether another program has replaced one of the set's files, as encryption or
+     * archiving does, under the same name or another. A file that is merely missing is no
+     * alteration: an interrupted deletion leaves that.
+     */
+    boolean isAltered() {
+        Map<GroupId, BackupManifest.Fingerprint> saved;
+        try {
+            saved = BackupManifest.readFrom(path()).saved();
+        } catch (IOException e) {
+            return hasFilesBesides(Set.of());
+        }
+        boolean lacksFile = false;
+        for (Map.Entry<GroupId, BackupManifest.Fingerprint> each : saved.entrySet()) {
+            Path file = file(each.getKey());
+            if (Files.notExists(file, LinkOption.NOFOLLOW_LINKS)) {
+                lacksFile = true;
+            } else if (!isOriginal(file, each.getValue())) {
+                return true;
+            }
+        }
+        return lacksFile && hasFilesBesides(saved.keySet());
+    }
+
+    private static boolean isOriginal(Path file, BackupManifest.Fingerprint recorded) {
+        try {
+            return Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
+                    && headerOf(file).createdMillis() == recorded.createdMillis();
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private boolean hasFilesBesides(Set<GroupId> groups) {
+        Set<Path> own = new HashSet<>();
+        groups.forEach(group -> own.add(file(group)));
+        METADATA.forEach(name -> own.add(path().resolve(name)));
+        try {
+            return !own.containsAll(Directories.list(path()));
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Returns the history of each saved group. */
+    Map<GroupId, UUID> histories() throws IOException {
+        Map<GroupId, UUID> histories = new HashMap<>();
+        for (GroupId group : savedGroups()) {
+            histories.put(group, historyOf(file(group)));
+        }
+        return histories;
     }
 
     /** Reads the whole set, and returns whether a restore would accept it. */
@@ -171,12 +239,7 @@ record StoredSet(Path parent, long number, Instant started, State state) {
         for (GroupId group : groups) {
             Files.deleteIfExists(file(group));
         }
-        for (String name :
-                List.of(
-                        BackupJournal.FILE,
-                        BackupSetLock.FILE,
-                        BackupManifest.FILE + ".unfinished",
-                        BackupManifest.FILE)) {
+        for (String name : METADATA) {
             Files.deleteIfExists(directory.resolve(name));
         }
         if (Directories.list(directory).isEmpty()) {

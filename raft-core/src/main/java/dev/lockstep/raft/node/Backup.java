@@ -4,11 +4,13 @@ import dev.lockstep.raft.runtime.backup.BackupFile;
 import dev.lockstep.raft.runtime.backup.BackupReader;
 import dev.lockstep.raft.runtime.backup.BackupStream;
 import dev.lockstep.raft.runtime.backup.Gzip;
+import dev.lockstep.raft.runtime.backup.SpaceGuard;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.zip.ZipException;
 
@@ -24,10 +26,12 @@ import java.util.zip.ZipException;
  */
 public final class Backup implements AutoCloseable {
     private final BackupStream stream;
+    private final SpaceGuard.Volumes volumes;
     private final AtomicBoolean consumed = new AtomicBoolean();
 
-    Backup(BackupStream stream) {
+    Backup(BackupStream stream, SpaceGuard.Volumes volumes) {
         this.stream = stream;
+        this.volumes = volumes;
     }
 
     /** Returns the backup's origin, position and size. Does not block. */
@@ -45,7 +49,7 @@ public final class Backup implements AutoCloseable {
         if (consumed.getAndSet(true)) {
             throw new IllegalStateException("a backup can be read only once; take a new one");
         }
-        return stream;
+        return new SpaceGuard.LocalSource(stream, stream.bytes(), volumes);
     }
 
     /**
@@ -68,7 +72,13 @@ public final class Backup implements AutoCloseable {
      * @throws IllegalStateException if this backup has been read before
      */
     public BackupInfo saveTo(Path file, boolean gzip) throws IOException {
-        return create(file, out -> writeTo(out, gzip));
+        return create(
+                file,
+                out -> {
+                    try (InputStream in = stream()) {
+                        Gzip.copy(in, guard(file).watch(in, out, gzip), gzip);
+                    }
+                });
     }
 
     /**
@@ -78,12 +88,16 @@ public final class Backup implements AutoCloseable {
      * @param in a plain or compressed backup; the caller closes the stream
      * @param gzip whether to compress the file
      * @throws java.nio.file.FileAlreadyExistsException if the file exists; it is left unchanged
+     * @throws dev.lockstep.raft.model.DiskFullException if {@code in} is the {@link #stream} of a
+     *     backup, and the file would take space that the storage of its host needs
      * @throws IOException if the backup is truncated or corrupt, I/O fails, or the thread is
      *     interrupted; the temporary file is deleted
      */
     public static BackupInfo save(InputStream in, Path file, boolean gzip) throws IOException {
         try {
-            return create(file, out -> Gzip.copy(Gzip.decode(in), out, gzip));
+            return create(
+                    file,
+                    out -> Gzip.copy(Gzip.decode(in), guard(file).watch(in, out, gzip), gzip));
         } catch (EOFException | ZipException e) {
             throw new IOException(
                     "the received backup is truncated or corrupt ("
@@ -101,6 +115,10 @@ public final class Backup implements AutoCloseable {
     public static BackupInfo verify(Path file) throws IOException {
         BackupReader reader = BackupReader.open(file);
         return BackupInfo.of(reader.header(), reader.bytes());
+    }
+
+    private static SpaceGuard guard(Path file) {
+        return new SpaceGuard(Objects.requireNonNull(file.toAbsolutePath().getParent()));
     }
 
     private static BackupInfo create(Path file, BackupFile.Content content) throws IOException {

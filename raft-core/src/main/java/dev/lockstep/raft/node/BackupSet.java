@@ -10,6 +10,7 @@ import dev.lockstep.raft.runtime.backup.BackupManifest.Fingerprint;
 import dev.lockstep.raft.runtime.backup.BackupReader;
 import dev.lockstep.raft.runtime.backup.BackupSetLock;
 import dev.lockstep.raft.runtime.backup.Gzip;
+import dev.lockstep.raft.runtime.backup.SpaceGuard;
 import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.PrivateFiles;
 import java.io.Closeable;
@@ -44,6 +45,7 @@ public final class BackupSet implements Closeable {
     private final Path directory;
     private final ClusterId cluster;
     private final BackupSetLock lock;
+    private final SpaceGuard space;
     private final NavigableSet<GroupId> groups;
     private final Map<GroupId, Fingerprint> recorded = new TreeMap<>();
     private final Map<GroupId, BackupReader> kept = new TreeMap<>();
@@ -60,6 +62,7 @@ public final class BackupSet implements Closeable {
         this.cluster = cluster;
         this.groups = new TreeSet<>(groups);
         this.lock = lock;
+        space = new SpaceGuard(directory);
         journal = new BackupJournal(directory);
     }
 
@@ -163,7 +166,7 @@ public final class BackupSet implements Closeable {
             BackupFile.Saved saved =
                     BackupFile.create(
                             file(group),
-                            out -> Gzip.copy(Gzip.decode(in), out, gzip),
+                            out -> Gzip.copy(Gzip.decode(in), space.watch(in, out, gzip), gzip),
                             verified -> record(group, verified));
             stored = true;
             return BackupInfo.of(saved.header(), saved.bytes());

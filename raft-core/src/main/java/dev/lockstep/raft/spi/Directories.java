@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
@@ -80,6 +81,30 @@ public final class Directories {
     /** Returns whether a path is a directory named {@code lost+found}, without reading it. */
     public static boolean isLostAndFound(Path path) {
         return path.endsWith("lost+found") && Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS);
+    }
+
+    /**
+     * Returns whether two existing directories take their space from one file system or pool, also
+     * through different mounts. Returns true if that is unknown.
+     */
+    public static boolean shareSpace(Path first, Path second) {
+        try {
+            return spaceOf(first).equals(spaceOf(second));
+        } catch (IOException e) {
+            return true;
+        }
+    }
+
+    /** A {@link FileStore} is no identity: two mounts of one file system have different ones. */
+    private static Object spaceOf(Path directory) throws IOException {
+        FileStore store = Files.getFileStore(directory);
+        // Subvolumes and datasets have their own device numbers, but no space of their own.
+        if (store.type().equals("btrfs") || store.type().equals("zfs")) {
+            return store.name().startsWith("/") ? store.name() : store.name().split("/", 2)[0];
+        }
+        return directory.getFileSystem().supportedFileAttributeViews().contains("unix")
+                ? Files.getAttribute(directory, "unix:dev")
+                : store;
     }
 
     /** Returns whether directories can be opened for fsync: everywhere except on Windows. */

@@ -281,8 +281,20 @@ public interface LogStore extends AutoCloseable {
      * @param usableBytes an estimate of the free space
      * @param totalBytes the volume's size, or 0 if its size and free space are unknown
      * @param directory the store's directory on the volume, or {@code null} if it has none
+     * @param reservedBytes the free space that the store needs, which the host's backups leave
      */
-    record Volume(String contents, long usableBytes, long totalBytes, @Nullable Path directory) {
+    record Volume(
+            String contents,
+            long usableBytes,
+            long totalBytes,
+            @Nullable Path directory,
+            long reservedBytes) {
+        /** Describes a volume without reserved space. */
+        public Volume(
+                String contents, long usableBytes, long totalBytes, @Nullable Path directory) {
+            this(contents, usableBytes, totalBytes, directory, 0);
+        }
+
         /** Describes a volume without a directory. */
         public Volume(String contents, long usableBytes, long totalBytes) {
             this(contents, usableBytes, totalBytes, null);

@@ -211,6 +211,49 @@ class SetArchiveTest {
     }
 
     @Test
+    void alteredSetsStayWhole() throws IOException {
+        StoredSet renamed = good("a");
+        rename(renamed, "a.backup");
+        StoredSet partlyRenamed = good("a", "b");
+        rename(partlyRenamed, "b.backup");
+        StoredSet overwritten = good("a", "b");
+        Files.writeString(overwritten.path().resolve("b.backup"), "encrypted");
+        StoredSet withManifest = good("a");
+        rename(withManifest, "a.backup");
+        Files.writeString(withManifest.path().resolve(BackupManifest.FILE), "encrypted");
+        StoredSet incomplete = write(State.INCOMPLETE, "a", "b");
+        rename(incomplete, "b.backup");
+        List<Path> before = files();
+
+        archive.retainIncomplete(write(State.INCOMPLETE, "a", "b", "c"), histories("a", "b", "c"));
+        StoredSet expired = good("a", "b");
+        good("a", "b");
+        archive.retain(1, histories("a", "b"));
+        assertThat(files()).containsAll(before).doesNotContain(expired.path());
+    }
+
+    private static void rename(StoredSet set, String file) throws IOException {
+        Files.move(set.path().resolve(file), set.path().resolve(file + ".enc"));
+    }
+
+    private List<Path> files() throws IOException {
+        try (Stream<Path> paths = Files.walk(volume)) {
+            return paths.toList();
+        }
+    }
+
+    @Test
+    void lowerKeepDeletesOnlySetsBeforeTheVerifiedOne() throws IOException {
+        good("a");
+        good("a");
+        StoredSet verified = good("a");
+        StoredSet unverified = good("a");
+        StoredSet incomplete = write(State.INCOMPLETE, "a");
+        archive.retainUpTo(verified, 1);
+        assertRemaining(verified, unverified, incomplete);
+    }
+
+    @Test
     void renamedSetsAndAddedFilesStay() throws IOException {
         Path renamed = good("a").path();
         renamed = Files.move(renamed, renamed.resolveSibling(renamed.getFileName() + ".keep"));

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.lockstep.raft.model.DiskFullException;
+import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.storage.io.DiskFullDetector;
 import java.io.IOException;
@@ -119,6 +120,40 @@ class SmallFileSystemTest {
         try (LogStore store = open()) {
             assertThat(store.replica(Samples.GROUP).hardState().term()).isEqualTo(4);
             assertThat(Samples.log(store, Samples.GROUP)).hasSize((int) last);
+        }
+    }
+
+    /** The mounts of a systemd unit with {@code ProtectSystem=strict} and a state directory. */
+    @Test
+    void ioErrorOnAWritableBindMountOfAReadOnlyFileSystemIsNoFullDisk() throws Exception {
+        Path state = Files.createDirectory(mountPoint.resolve("state"));
+        assertThat(run("mount", "--bind", state + "", state + "")).isEmpty();
+        assertThat(run("mount", "-o", "remount,bind,ro", mountPoint + "")).isEmpty();
+        Path file = Files.writeString(state.resolve("file"), "writable");
+
+        assertThat(DiskFullDetector.translate(file, new IOException("Input/output error")))
+                .isNotInstanceOf(DiskFullException.class);
+        assertThat(
+                        DiskFullDetector.translate(
+                                mountPoint.resolve("new"), new IOException("nur lesbar")))
+                .isInstanceOf(DiskFullException.class);
+    }
+
+    @Test
+    void bindMountSharesTheSpaceOfItsFileSystem(@TempDir Path elsewhere) throws Exception {
+        assertThat(Directories.shareSpace(mountPoint, elsewhere)).isFalse();
+        assertThat(run("mount", "--bind", mountPoint + "", elsewhere + "")).isEmpty();
+        try {
+            assertThat(Directories.shareSpace(mountPoint, elsewhere)).isTrue();
+        } finally {
+            assertThat(run("umount", "-l", elsewhere + "")).isEmpty();
+        }
+    }
+
+    @Test
+    void smallVolumeReservesHalfOfItsSize() throws IOException {
+        try (LogStore store = open()) {
+            assertThat(store.volumes().get(0).reservedBytes()).isEqualTo(512 << 10);
         }
     }
 

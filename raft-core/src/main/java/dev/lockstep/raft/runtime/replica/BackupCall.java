@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.backup.BackupStream;
+import dev.lockstep.raft.runtime.backup.SpaceGuard;
 import dev.lockstep.raft.runtime.request.DerivedCall;
 import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.runtime.request.Rejections;
@@ -13,11 +14,14 @@ import dev.lockstep.raft.runtime.snapshot.BackupRequest;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.UUID;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /** Starts an online backup: a linearizable read barrier, then a request for a full snapshot. */
 record BackupCall<T>(
-        GroupHandle group, HostIdentity host, Function<BackupStream, T> mapper, Waiter<T> waiter) {
+        GroupHandle group,
+        HostIdentity host,
+        BiFunction<BackupStream, SpaceGuard.Volumes, T> mapper,
+        Waiter<T> waiter) {
     /** Called on the core loop. The deadline applies to the barrier only. */
     void start(Replica replica, long deadlineNanos) {
         if (replica.core().self().isWitness()) {
@@ -63,6 +67,7 @@ record BackupCall<T>(
         }
         Founding founding = replica.core().foundingState().founding();
         UUID origin = founding == null ? new UUID(0, 0) : founding.uuid(); // only for the audit
+        SpaceGuard.Volumes volumes = replica.store()::volumes;
         replica.backup(
                 new BackupRequest<>(
                         index,
@@ -70,7 +75,7 @@ record BackupCall<T>(
                         origin,
                         replica.core().term(),
                         group.clock().wallMillis(),
-                        mapper,
+                        stream -> mapper.apply(stream, volumes),
                         waiter));
     }
 }

@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.PeerProgress;
 import dev.lockstep.raft.model.SnapshotTransfer;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.backup.BackupStream;
+import dev.lockstep.raft.runtime.backup.SpaceGuard;
 import dev.lockstep.raft.runtime.request.PendingCall;
 import dev.lockstep.raft.spi.HostIdentity;
 import java.time.Duration;
@@ -18,7 +19,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -140,7 +140,8 @@ public final class OperatorHandle {
     }
 
     /** Opens a backup that includes every command acknowledged so far. */
-    public <T> CompletableFuture<T> backup(HostIdentity host, Function<BackupStream, T> mapper) {
+    public <T> CompletableFuture<T> backup(
+            HostIdentity host, BiFunction<BackupStream, SpaceGuard.Volumes, T> mapper) {
         long untilNanos = group.deadlineNanos();
         PendingCall<T> call = PendingCall.readOnly(group, PendingCall.Route.CORE_APPLY_COMPLETION);
         call.needsQuorum();

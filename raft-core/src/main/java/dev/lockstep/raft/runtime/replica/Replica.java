@@ -412,6 +412,10 @@ public final class Replica {
         snapshots.request(Math.max(applyTracker.submittedIndex(), core.appliedIndex()), waiter);
     }
 
+    LogStore store() {
+        return store;
+    }
+
     void backup(BackupRequest<?> request) {
         snapshots.backup(request);
     }

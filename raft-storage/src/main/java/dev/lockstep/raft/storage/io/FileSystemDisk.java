@@ -63,11 +63,7 @@ public final class FileSystemDisk implements Disk {
 
     /** Returns whether both directories are on one file system; true if that is unknown. */
     public boolean sharesSpaceWith(FileSystemDisk other) {
-        try {
-            return Files.getFileStore(directory).equals(Files.getFileStore(other.directory));
-        } catch (IOException e) {
-            return true;
-        }
+        return Directories.shareSpace(directory, other.directory);
     }
 
     /**

@@ -60,19 +60,24 @@ public final class SnapshotPlacement implements Closeable {
     }
 
     /** Measures the space of the log's volume, and of the snapshots' if they have their own. */
-    public List<LogStore.Volume> volumes() throws IOException {
+    public List<LogStore.Volume> volumes(SpaceReserve forLog, SpaceReserve forSnapshots)
+            throws IOException {
         return volume == null
-                ? List.of(measure("log and snapshot", log, log))
-                : List.of(measure("log", log, log), measure("snapshot", disk(), volume));
+                ? List.of(measure("log and snapshot", log, log, forLog.plus(forSnapshots)))
+                : List.of(
+                        measure("log", log, log, forLog),
+                        measure("snapshot", disk(), volume, forSnapshots));
     }
 
-    private static LogStore.Volume measure(String contents, Disk disk, Disk location)
-            throws IOException {
+    private static LogStore.Volume measure(
+            String contents, Disk disk, Disk location, SpaceReserve reserve) throws IOException {
+        long totalBytes = disk.totalBytes();
         return new LogStore.Volume(
                 contents,
                 disk.usableBytes(),
-                disk.totalBytes(),
-                location instanceof FileSystemDisk files ? files.path() : null);
+                totalBytes,
+                location instanceof FileSystemDisk files ? files.path() : null,
+                reserve.bytesOn(totalBytes));
     }
 
     /**

@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage.wal;
 
 import dev.lockstep.raft.spi.FairShare;
 import dev.lockstep.raft.storage.snapshot.SnapshotFootprint;
+import dev.lockstep.raft.storage.volume.SpaceReserve;
 
 /**
  * The log's size limit and the thresholds that enforce it. Two segments are reserved: one for
@@ -16,6 +17,9 @@ public final class LogSizeLimit {
 
     /** Three quarters of this cover a snapshot interval and the log retained for a follower. */
     private static final int LOG_PER_SNAPSHOT_BYTE = 12;
+
+    /** The factor in the documented disk requirements. */
+    private static final int USUAL_LOG_PER_SNAPSHOT_BYTE = 3;
 
     private final long baseBytes;
     private final long segmentBytes;
@@ -76,6 +80,14 @@ public final class LogSizeLimit {
         // The next snapshot may be twice as large. One in progress is already taking its space.
         long next = snapshots.writing() || !sharesSpace ? 0 : 2 * snapshots.largestBytes();
         lowOnSpace = freeBytes < next + MIN_SEGMENTS * segmentBytes;
+    }
+
+    /** Returns the free space that the log needs to keep working, and to reach its usual size. */
+    SpaceReserve reserve(long used, SnapshotFootprint snapshots) {
+        long usual =
+                baseBytes + (automatic ? USUAL_LOG_PER_SNAPSHOT_BYTE * snapshots.totalBytes() : 0);
+        long minimum = MIN_SEGMENTS * segmentBytes;
+        return new SpaceReserve(minimum, Math.max(minimum, usual - used));
     }
 
     /**

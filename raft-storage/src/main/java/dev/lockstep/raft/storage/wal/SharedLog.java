@@ -29,8 +29,10 @@ import dev.lockstep.raft.storage.recovery.Recovery;
 import dev.lockstep.raft.storage.segment.SegmentPreallocator;
 import dev.lockstep.raft.storage.segment.Segments;
 import dev.lockstep.raft.storage.snapshot.SnapshotFiles;
+import dev.lockstep.raft.storage.snapshot.SnapshotFootprint;
 import dev.lockstep.raft.storage.snapshot.SnapshotSpaceGuard;
 import dev.lockstep.raft.storage.volume.SnapshotPlacement;
+import dev.lockstep.raft.storage.volume.SpaceReserve;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -56,6 +58,7 @@ public final class SharedLog implements LogStore {
     private final HostIdentity identity;
     private final Replicas replicas;
     private final Segments segments;
+    private final LogSizeLimit bound;
     private final SegmentPreallocator preallocator;
     private final PeerBootStore peers;
     private final FaultFiles faults;
@@ -88,6 +91,7 @@ public final class SharedLog implements LogStore {
         this.identity = identity;
         this.replicas = recovery.replicas();
         this.segments = new Segments(recovery.used());
+        this.bound = bound;
         this.preallocator = preallocator;
         this.peers = peers;
         this.faults = faults;
@@ -318,7 +322,9 @@ public final class SharedLog implements LogStore {
 
     @Override
     public List<Volume> volumes() throws IOException {
-        return placement.volumes();
+        SnapshotFootprint footprint = snapshots.footprint();
+        return placement.volumes(
+                bound.reserve(segments.bytes(), footprint), SpaceReserve.forSnapshots(footprint));
     }
 
     @Override
