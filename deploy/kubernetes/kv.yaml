@@ -111,6 +111,8 @@ spec:
               value: kv-0,kv-1,kv-2
             - name: LOCKSTEP_DATA
               value: /data/raft
+            - name: LOCKSTEP_BACKUP_DIRECTORY # a set every hour; the last 24 are kept
+              value: /backups
             - name: LOCKSTEP_TRANSPORT_BIND_ADDRESS # the pod's own name may not resolve yet
               value: 0.0.0.0:7100
             - name: LOCKSTEP_PLAINTEXT # relies on the NetworkPolicy
@@ -150,6 +152,7 @@ spec:
               drop: [ALL]
           volumeMounts:
             - {name: data, mountPath: /data}
+            - {name: backups, mountPath: /backups}
             - {name: token, mountPath: /etc/lockstep, readOnly: true}
             - {name: tmp, mountPath: /tmp} # Netty unpacks its native library here
       volumes:
@@ -164,3 +167,9 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: {storage: 10Gi} # 4 GiB plus six times the state
+    - metadata:
+        name: backups
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 25Gi} # backup.keep + 1 times the state

@@ -5,6 +5,8 @@
 # readiness is seconds old and says nothing about its vote. The eviction then takes the disruption
 # budget atomically, which excludes a concurrent node drain or a second run of this script.
 #
+# An unready pod may be isolated, and then knows nothing of the quorum. A ready pod is asked instead.
+#
 # A command that fails in the state machine halts it on every pod. No pod is then ready until a
 # majority runs the fix, and the budget permits no eviction. While several pods are unready, the
 # script therefore deletes those that lockstep reports as halted and safe to stop, one at a time.
@@ -26,10 +28,11 @@ selector=app.kubernetes.io/name=lockstep-kv
 attempts=${ATTEMPTS:-180} # per pod, 5 s apart; outlasts the startup probe
 
 set_fields='{.metadata.namespace},{.spec.updateStrategy.type},{.metadata.generation},'\
-'{.status.observedGeneration},{.status.updateRevision},{.spec.replicas},{.status.availableReplicas}'
+'{.status.observedGeneration},{.status.updateRevision},{.spec.replicas},{.status.availableReplicas},'\
+'{.spec.volumeClaimTemplates[*].metadata.name}'
 pod_fields='{range .items[*]}{.metadata.name},{.metadata.uid},{.metadata.labels.controller-revision-hash},'\
 '{.status.containerStatuses[?(@.name=="'$name'")].started},{.status.conditions[?(@.type=="Ready")].status},'\
-'{.metadata.deletionTimestamp}{"\n"}{end}'
+'{.metadata.deletionTimestamp},{.spec.volumes[*].name}{"\n"}{end}'
 
 # Sets target to the next pod, or to nothing if the rollout is complete. Fails with a reason if it must wait.
 # Sets suspects to the outdated pods that may have halted, as NAME,UID, if several pods are unready.
@@ -37,7 +40,7 @@ choose() {
     suspects=''
     reason="kubectl cannot read the StatefulSet, its disruption budget or its pods"
     state=$(kubectl get statefulset "$name" -o "jsonpath=$set_fields") || return 1
-    IFS=, read -r namespace strategy generation observed wanted replicas available <<END
+    IFS=, read -r namespace strategy generation observed wanted replicas available claims <<END
 $state
 END
     if [ "$strategy" != OnDelete ]; then
@@ -51,22 +54,26 @@ END
     reason="the controller has not seen the latest change"
     [ "$generation" = "$observed" ] || return 1
 
-    target='' target_unready=0 count=0 unready='' outdated='' starting=''
-    while IFS=, read -r pod uid revision started ready deleted; do
+    target='' target_unready=0 count=0 unready='' outdated='' starting='' peer='' blocking=''
+    while IFS=, read -r pod uid revision started ready deleted volumes; do
         [ -n "$pod" ] || continue
         count=$((count + 1))
         reason="$pod is terminating"
         [ -z "$deleted" ] || return 1
-        [ "$ready" = True ] || unready="$unready $pod"
+        if [ "$ready" = True ]; then peer=$pod peer_uid=$uid; else unready="$unready $pod"; fi
         if [ "$revision" = "$wanted" ]; then
             [ "$started" = true ] || starting=$pod
         elif [ "$ready" != True ] && [ "$started" = true ]; then
             outdated="$outdated $pod,$uid"
         fi
         # An unready pod goes first: no other can stop before it, and the new template may repair it.
-        if [ "$revision" != "$wanted" ] && [ "$target_unready" = 0 ]; then
+        if [ "$revision" != "$wanted" ] && [ "$target_unready" = 0 ] && [ -z "$blocking" ]; then
             target=$pod target_uid=$uid target_started=$started
             [ "$ready" = True ] || target_unready=1
+            # The controller fails at the first pod that lacks a new claim, and may recreate no later one.
+            for claim in $claims; do
+                case " $volumes " in *" $claim "*) ;; *) blocking=$pod ;; esac
+            done
         fi
     done <<END
 $pods
@@ -82,22 +89,35 @@ END
     [ $((${available:-0} + target_unready)) -ge "$replicas" ]
 }
 
-# Runs lockstep in the target.
+# Runs lockstep in a pod, and sets verdict to its error output. Arguments: POD UID OPTION...
 lockstep() {
-    if [ "$target_uid" != "$has_jar" ]; then
-        reason="cannot copy $jar to $target"
-        kubectl exec -i "$target" -c "$name" -- sh -c 'cat > /tmp/lockstep.jar' <"$jar" || return 1
-        has_jar=$target_uid
+    asked=$1 asked_uid=$2 verdict=''
+    shift 2
+    if [ "$asked_uid" != "$has_jar" ]; then
+        reason="cannot copy $jar to $asked"
+        kubectl exec -i "$asked" -c "$name" -- sh -c 'cat > /tmp/lockstep.jar' <"$jar" || return 1
+        has_jar=$asked_uid
     fi
-    reason="lockstep does not report $target as safe to stop"
-    kubectl exec "$target" -c "$name" -- java -Xmx128m -jar /tmp/lockstep.jar "$@" >/dev/null
+    verdict=$(kubectl exec "$asked" -c "$name" -- java -Xmx128m -jar /tmp/lockstep.jar "$@" 2>&1 >/dev/null) &&
+        return 0
+    reason="lockstep does not report $target as safe to stop${verdict:+ ($verdict)}"
+    return 1
+}
+
+safe_to_stop() {
+    if [ "$target_unready" = 0 ] || [ -z "$peer" ]; then
+        lockstep "$target" "$target_uid" "$@" status --safe-to-stop "$target"
+    elif ! lockstep "$peer" "$peer_uid" "$@" status --safe-to-stop "$target"; then
+        # No node vouches for one that it cannot ask, which may have other groups. This server has only one.
+        case $verdict in *"$target is not safe to stop: no known group needs it"*) ;; *) return 1 ;; esac
+    fi
 }
 
 delete_halted() {
     waiting=$reason
     for suspect in $suspects; do
         target=${suspect%,*} target_uid=${suspect#*,}
-        lockstep "$@" status --halted --safe-to-stop "$target" || continue
+        lockstep "$target" "$target_uid" "$@" status --halted --safe-to-stop "$target" || continue
         reason="the deletion of $target failed"
         kubectl delete --raw "/api/v1/namespaces/$namespace/pods/$target" -f - >/dev/null <<END || return 1
 {"apiVersion": "v1", "kind": "DeleteOptions", "preconditions": {"uid": "$target_uid"}}
@@ -111,7 +131,7 @@ END
 evict() {
     # A container that has not started has no endpoint to ask, and the quorum does not rest on it.
     if [ "$target_started" = true ]; then
-        lockstep "$@" status --safe-to-stop "$target" || return 1
+        safe_to_stop "$@" || return 1
     fi
     reason="the eviction of $target was refused"
     kubectl create --raw "/api/v1/namespaces/$namespace/pods/$target/eviction" -f - >/dev/null <<END

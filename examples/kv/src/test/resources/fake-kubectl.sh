@@ -5,15 +5,24 @@
 #   replacement   the fields, after the name and UID, of a pod that replaces an evicted one
 #   unsafe, refuse, no-budget   if present, fail the safety check, the eviction or the budget's lookup
 #   halted-NAME   if present, the pod has halted. Replacements of such pods are ready once two have started
+#   isolated-NAME if present, the pod reaches no other
 #   log           receives the checks and evictions
 case "$*" in
 "get statefulset kv "*) cat set ;;
 "get poddisruptionbudget kv") [ ! -e no-budget ] ;;
 "get pods -l app.kubernetes.io/name=lockstep-kv "*) cat pods/* ;;
 "exec -i "*) cat >"$3.jar" ;;
-"exec $2 "*" status --safe-to-stop $2")
-    echo "check $2" >>log
-    [ -s "$2.jar" ] && [ ! -e unsafe ]
+"exec $2 "*" status --safe-to-stop "*)
+    for pod; do :; done
+    echo "check $pod" >>log
+    if [ -e "isolated-$2" ] || [ -e unsafe ]; then
+        echo "$pod is not safe to stop: group kv has no leader, or its leader cannot be asked" >&2
+        exit 1
+    elif [ -e "isolated-$pod" ]; then
+        echo "$pod is not safe to stop: no known group needs it, but it cannot be asked and may have other groups" >&2
+        exit 1
+    fi
+    [ -s "$2.jar" ]
     ;;
 "exec $2 "*" status --halted --safe-to-stop $2") [ -s "$2.jar" ] && [ -e "halted-$2" ] && [ ! -e unsafe ] ;;
 "delete --raw /api/v1/namespaces/prod/pods/"*" -f -")
@@ -32,6 +41,7 @@ case "$*" in
     pod=$(basename "$(dirname "$3")")
     grep -q "\"uid\": \"uid-$pod\"" && [ ! -e refuse ] || exit 1
     echo "evict $pod" >>log
+    rm -f "isolated-$pod"
     echo "$pod,new-uid-$pod,$(cat replacement)" >"pods/$pod"
     ;;
 *)

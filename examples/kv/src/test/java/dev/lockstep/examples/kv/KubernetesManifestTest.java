@@ -82,6 +82,7 @@ class KubernetesManifestTest {
                         "spec.volumeClaimTemplates",
                         "spec.template.spec.securityContext",
                         "spec.template.spec.containers.kv.image",
+                        "spec.template.spec.containers.kv.volumeMounts.backups",
                         "spec.template.spec.containers.kv.volumeMounts.data")) {
             assertThat(get(restore, path)).as(path).isNotNull().isEqualTo(get(servers, path));
         }
@@ -143,6 +144,8 @@ class KubernetesManifestTest {
             assertThat(config.transportOptions().bindAddress().getPort()).isEqualTo(pod.port());
             assertThat(config.directory().toString())
                     .startsWith(get(container, "volumeMounts.data.mountPath") + "/");
+            assertThat(variables.get("LOCKSTEP_BACKUP_DIRECTORY"))
+                    .isEqualTo(get(container, "volumeMounts.backups.mountPath"));
             assertThat(option(line, "--founders"))
                     .isEqualTo(pods.stream().map(each -> each.node().value()).toList());
             assertThat(option(line, "--redis-port"))

@@ -80,6 +80,40 @@ class RolloutScriptTest {
     }
 
     @Test
+    void isolatedPodIsRolledBackUnlessTheOthersNeedIt() throws Exception {
+        write("set", "prod,OnDelete,3,3,old,3,2");
+        write("replacement", "old," + READY);
+        pod("kv-2", "new," + UNREADY);
+        write("isolated-kv-2", "");
+        Path unsafe = write("unsafe", "");
+        refuses("its leader cannot be asked");
+
+        Files.delete(unsafe);
+        write("set", "prod,OnDelete,3,3,old,3,3");
+        run(0, "All 3 pods are ready at revision old");
+        assertThat(log()).endsWith("check kv-2,evict kv-2");
+    }
+
+    @Test
+    void adminEndpointStillGivesTheVerdictThatTheScriptLooksFor() throws IOException {
+        Path source = Path.of("../../raft-admin/src/main/java/dev/lockstep/raft/admin/cluster");
+        assertThat(source.resolve("ClusterSafety.java"))
+                .content()
+                .contains("\"no known group needs it");
+    }
+
+    @Test
+    void podsThatLackANewClaimAreReplacedInAscendingOrder() throws Exception {
+        write("set", "prod,OnDelete,2,2,new,3,3,data backups");
+        for (String pod : List.of("kv-0", "kv-1", "kv-2")) {
+            pod(pod, "old," + READY + ",data token tmp");
+        }
+        run(0, "All 3 pods are ready at revision new");
+        assertThat(log())
+                .isEqualTo("check kv-0,evict kv-0,check kv-1,evict kv-1,check kv-2,evict kv-2");
+    }
+
+    @Test
     void keepsAPodThatTheQuorumNeedsWhateverItsReadiness() throws Exception {
         write("unsafe", "");
         refuses("does not report kv-2 as safe to stop");
