@@ -43,7 +43,11 @@ public final class ClientTransaction {
     static List<CommandSpec> commands() {
         return List.of(
                 CommandSpec.of("multi", 1, "fast", (args, client) -> client.transaction().multi()),
-                CommandSpec.of("exec", 1, "write", (args, client) -> client.transaction().exec()),
+                CommandSpec.of(
+                        "exec",
+                        1,
+                        CommandSpec.NO_SCRIPT,
+                        (args, client) -> client.transaction().exec()),
                 CommandSpec.of(
                         "discard", 1, "fast", (args, client) -> client.transaction().discard()),
                 CommandSpec.ofKeys(

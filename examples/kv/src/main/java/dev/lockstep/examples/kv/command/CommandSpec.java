@@ -11,7 +11,7 @@ import java.util.function.Function;
  *
  * @param name the lower-case name; a subcommand includes its parent, as in {@code client|id}
  * @param arity the number of arguments including the name; if negative, the negated minimum
- * @param flags the flags that COMMAND reports
+ * @param flags the main flags that COMMAND reports; {@link CommandDescriptions} adds the others
  * @param firstKey the position of the first key, or 0 if the command takes no keys
  * @param lastKey the position of the last key; negative positions count from the end
  * @param keyStep the distance between keys
@@ -27,6 +27,8 @@ record CommandSpec(
         Parser parser) {
     static final String READ = "readonly";
     static final String WRITE = "write";
+    static final String STALE = "stale";
+    static final String NO_SCRIPT = "noscript";
 
     /** Parses arguments whose count has already been checked against the arity. */
     @FunctionalInterface

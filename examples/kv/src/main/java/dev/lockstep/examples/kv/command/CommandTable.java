@@ -34,6 +34,7 @@ public final class CommandTable {
 
     private final Map<String, CommandSpec> specs = new HashMap<>();
     private final Set<String> containers = new HashSet<>();
+    private final CommandDescriptions descriptions;
 
     /** Creates the table of all commands that the server supports. */
     public static CommandTable create() {
@@ -48,11 +49,12 @@ public final class CommandTable {
         specs.addAll(RaftCommands.all());
         specs.addAll(WaitCommand.all());
         specs.addAll(ClientTransaction.commands());
-        specs.addAll(ServerCommands.introspection(specs));
         return new CommandTable(specs);
     }
 
-    private CommandTable(List<CommandSpec> all) {
+    private CommandTable(List<CommandSpec> commands) {
+        List<CommandSpec> all = new ArrayList<>(commands);
+        all.addAll(ServerCommands.introspection(this::descriptions));
         for (CommandSpec spec : all) {
             specs.put(spec.name(), spec);
             int bar = spec.name().indexOf('|');
@@ -63,6 +65,11 @@ public final class CommandTable {
         for (String container : containers) {
             specs.putIfAbsent(container + "|help", help(container));
         }
+        descriptions = new CommandDescriptions(all());
+    }
+
+    private CommandDescriptions descriptions() {
+        return descriptions;
     }
 
     /** Lists the subcommands, because the error for an unknown one refers to HELP. */
@@ -76,7 +83,10 @@ public final class CommandTable {
                                 .map(Reply.Status::new)
                                 .toList());
         return CommandSpec.of(
-                container + "|help", 2, "fast", (args, session) -> new Step.Immediate(names));
+                container + "|help",
+                2,
+                CommandSpec.STALE,
+                (args, session) -> new Step.Immediate(names));
     }
 
     /** Returns every command and subcommand, sorted by name. */

@@ -27,10 +27,22 @@ final class ConnectionCommands {
                 CommandSpec.of("hello", -1, FAST, ConnectionCommands::hello),
                 CommandSpec.of("quit", -1, FAST, (args, session) -> new Step.Close(Reply.ok())),
                 CommandSpec.of(
-                        "client|id", 2, FAST, (args, session) -> answer(Reply.of(session.id()))),
-                CommandSpec.of("client|getname", 2, FAST, (args, session) -> getName(session)),
-                CommandSpec.of("client|setname", 3, FAST, ConnectionCommands::setName),
-                CommandSpec.of("client|setinfo", 4, FAST, (args, session) -> setInfo(args)));
+                        "client|id",
+                        2,
+                        CommandSpec.NO_SCRIPT,
+                        (args, session) -> answer(Reply.of(session.id()))),
+                CommandSpec.of(
+                        "client|getname",
+                        2,
+                        CommandSpec.NO_SCRIPT,
+                        (args, session) -> getName(session)),
+                CommandSpec.of(
+                        "client|setname", 3, CommandSpec.NO_SCRIPT, ConnectionCommands::setName),
+                CommandSpec.of(
+                        "client|setinfo",
+                        4,
+                        CommandSpec.NO_SCRIPT,
+                        (args, session) -> setInfo(args)));
     }
 
     private static Step answer(Reply reply) {

@@ -32,7 +32,8 @@ final class ExpiryCommands {
                 CommandSpec.ofKey("expireat", -3, WRITE, expire(ExpiryFormat.EXAT)),
                 CommandSpec.ofKey("pexpireat", -3, WRITE, expire(ExpiryFormat.PXAT)),
                 CommandSpec.ofKey("persist", 2, WRITE, runs(w -> new Write.Persist(w.key(1)))),
-                CommandSpec.of("time", 1, READ, (w, session) -> new Step.Immediate(time(session))));
+                CommandSpec.of(
+                        "time", 1, "fast", (w, session) -> new Step.Immediate(time(session))));
     }
 
     private static CommandSpec.Parser expire(ExpiryFormat format) {

@@ -48,7 +48,7 @@ final class ObjectCommands {
                 new CommandSpec("object|freq", 3, List.of(READ), 2, 2, 1, ifPresent(NO_FREQUENCY)),
                 new CommandSpec(
                         "object|idletime", 3, List.of(READ), 2, 2, 1, ifPresent(NO_IDLE_TIME)),
-                CommandSpec.of("object|help", 2, READ, (w, session) -> help()),
+                CommandSpec.of("object|help", 2, CommandSpec.STALE, (w, session) -> help()),
                 CommandSpec.ofKey("dump", 2, READ, runs(w -> new KeyRead.Dump(w.key(1)))),
                 CommandSpec.ofKey("restore", -4, WRITE, runs(ObjectCommands::restore)));
     }

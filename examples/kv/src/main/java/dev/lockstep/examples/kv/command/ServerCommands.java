@@ -1,5 +1,7 @@
 package dev.lockstep.examples.kv.command;
 
+import static dev.lockstep.examples.kv.command.CommandSpec.STALE;
+
 import dev.lockstep.examples.kv.notification.EventClasses;
 import dev.lockstep.examples.kv.protocol.Arguments;
 import dev.lockstep.examples.kv.protocol.CommandException;
@@ -11,11 +13,12 @@ import dev.lockstep.examples.kv.store.Write;
 import dev.lockstep.examples.kv.value.Glob;
 import dev.lockstep.raft.model.Payload;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Commands that describe this node. Except for CONFIG SET, they work without a quorum. */
 final class ServerCommands {
@@ -40,48 +43,24 @@ final class ServerCommands {
 
     static List<CommandSpec> all() {
         return List.of(
-                CommandSpec.of("info", -1, ADMIN, ServerCommands::info),
+                CommandSpec.of("info", -1, STALE, ServerCommands::info),
                 CommandSpec.of("config|get", -3, ADMIN, ServerCommands::configGet),
                 CommandSpec.of("config|set", -4, ADMIN, (args, session) -> configSet(args)));
     }
 
-    /** Returns COMMAND and its subcommands, which describe the given commands. */
-    static List<CommandSpec> introspection(Collection<CommandSpec> known) {
-        long count = known.stream().filter(spec -> !isSub(spec)).count();
-        Reply list =
-                new Reply.Array(
-                        known.stream()
-                                .filter(spec -> !isSub(spec))
-                                .map(ServerCommands::describe)
-                                .toList());
+    /** Returns COMMAND and its subcommands. The descriptions include them, so they come later. */
+    static List<CommandSpec> introspection(Supplier<CommandDescriptions> descriptions) {
         return List.of(
-                CommandSpec.of("command", -1, ADMIN, (args, session) -> new Step.Immediate(list)),
-                CommandSpec.of(
-                        "command|count",
-                        2,
-                        ADMIN,
-                        (args, session) -> new Step.Immediate(Reply.of(count))),
+                answer("command", -1, args -> descriptions.get().all()),
+                answer("command|count", 2, args -> descriptions.get().count()),
+                answer("command|info", -2, args -> descriptions.get().info(args)),
                 // redis-cli requests this at startup for its hints, and accepts an empty map.
-                CommandSpec.of(
-                        "command|docs",
-                        -2,
-                        ADMIN,
-                        (args, session) -> new Step.Immediate(Reply.map(List.of()))));
+                answer("command|docs", -2, args -> Reply.map(List.of())));
     }
 
-    private static boolean isSub(CommandSpec spec) {
-        return spec.name().indexOf('|') >= 0;
-    }
-
-    private static Reply describe(CommandSpec spec) {
-        return new Reply.Array(
-                List.of(
-                        Reply.bulk(spec.name()),
-                        Reply.of(spec.arity()),
-                        Reply.set(spec.flags().stream().map(Reply.Status::new).toList()),
-                        Reply.of(spec.firstKey()),
-                        Reply.of(spec.lastKey()),
-                        Reply.of(spec.keyStep())));
+    private static CommandSpec answer(String name, int arity, Function<Arguments, Reply> reply) {
+        return CommandSpec.of(
+                name, arity, STALE, (args, session) -> new Step.Immediate(reply.apply(args)));
     }
 
     private static Step info(Arguments args, ClientSession session) {

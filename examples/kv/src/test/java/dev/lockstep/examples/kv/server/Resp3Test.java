@@ -24,6 +24,13 @@ class Resp3Test {
               +OK|+OK|+OK|_|(hello 2)+OK|+OK|+OK|*-1|
             CONFIG GET databases;CONFIG GET x;COMMAND DOCS x;INFO x
               %1|$9|databases|$1|1|%0|%0|=4|txt:|
+            COMMAND INFO x TIME
+              *2|_|*10|$4|time|:1|~3|+loading|+stale|+fast|:0|:0|:0|~1|+@fast|~1|$23|nondeterministic_output|~0|~0|
+            COMMAND INFO del
+              *1|*10|$3|del|:-2|~1|+write|:1|:-1|:1|~3|+@keyspace|+@write|+@slow|\
+            ~2|$26|request_policy:multi_shard|$23|response_policy:agg_sum|\
+            ~1|%3|$5|flags|~2|+RM|+delete|$12|begin_search|%2|$4|type|$5|index|$4|spec|%1|$5|index|:1|\
+            $9|find_keys|%2|$4|type|$5|range|$4|spec|%3|$7|lastkey|:-1|$7|keystep|:1|$5|limit|:0|~0|
             GET x;HELLO;GET x;hello 2;GET x;HELLO 3;GET x;reset;GET x
               _|(hello 3)_|(hello 2)$-1|(hello 3)_|+RESET|$-1|
             HELLO 4;HELLO 2 BAD;GET x
@@ -52,7 +59,7 @@ class Resp3Test {
     @Test
     void repliesHaveResp3Types() throws IOException {
         assertExamples(server.port());
-        assertThat(run(server.port(), "COMMAND")).contains("*6|$3|get|:2|~1|+readonly|");
+        assertThat(run(server.port(), "COMMAND")).contains("*10|$3|get|:2|~2|+readonly|+fast|");
     }
 
     @Test
