@@ -137,6 +137,11 @@ final class MemberConfiguration implements DisposableBean {
     }
 
     @Bean
+    LivenessReporter lockstepLivenessReporter(RaftHost host, ApplicationEventPublisher publisher) {
+        return new LivenessReporter(host, publisher);
+    }
+
+    @Bean
     LeadershipEvents lockstepLeadershipEvents(RaftHost host, ApplicationEventPublisher publisher) {
         return new LeadershipEvents(host, publisher);
     }
