@@ -88,8 +88,47 @@ public final class HostConfig {
      * Returns a new builder that is ready to start, with a transport of its own and, if {@code
      * admin.listen} is set, the admin endpoint. Its {@code start} fails if code replaces either
      * with one that lacks a configured guard.
+     *
+     * @throws IllegalArgumentException if this host {@linkplain #isWitness is a witness}
      */
     public RaftHost.Builder hostBuilder() {
+        if (isWitness()) {
+            throw new IllegalArgumentException(
+                    settings.require("witnesses")
+                            + " names this node, "
+                            + node
+                            + ", and a witness has no state for an application to use. Nothing was"
+                            + " started. Run 'lockstep witness' on this node instead");
+        }
+        RaftHost.Builder builder = newBuilder();
+        BackupConfig.schedule(settings, directory).ifPresent(builder::extension);
+        return builder;
+    }
+
+    /** Returns whether the key {@code witnesses} names this host. */
+    public boolean isWitness() {
+        return List.of(settings.get("witnesses", Values::list, new String[0]))
+                .contains(node.value());
+    }
+
+    /**
+     * Returns a new builder of a {@linkplain RaftHost.Builder#witnesses witness}, like {@link
+     * #hostBuilder} but without scheduled backups.
+     *
+     * @throws IllegalArgumentException unless this host {@linkplain #isWitness is a witness}
+     */
+    public RaftHost.Builder witnessBuilder() {
+        if (!isWitness()) {
+            throw new IllegalArgumentException(
+                    "the key 'witnesses' does not name this node, "
+                            + node
+                            + ". Nothing was started. Add it there on every host, or correct "
+                            + settings.require("node"));
+        }
+        return newBuilder();
+    }
+
+    private RaftHost.Builder newBuilder() {
         RaftHost.Builder builder =
                 RaftHost.builder()
                         .cluster(cluster.value())
@@ -103,7 +142,6 @@ public final class HostConfig {
         groups.forEach(builder::groupOptions);
         builder.groupOptions(group -> groups.get(KeyName.foldGroup(group)));
         addAdmin(builder);
-        BackupConfig.schedule(settings, directory).ifPresent(builder::extension);
         if (autopilot != null) {
             builder.autopilot(autopilot);
         }

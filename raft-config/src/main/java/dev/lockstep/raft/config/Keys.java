@@ -72,6 +72,7 @@ final class Keys {
                                                     ? MemoryBudget.defaultLimitBytes()
                                                     : longBytes(v))),
                     key("zone", (b, v) -> b.zone(Values.text(v))),
+                    key("witnesses", (b, v) -> b.witnesses(list(v))),
                     key("core-threads", (b, v) -> b.coreThreads(integer(v))),
                     key("apply-threads", (b, v) -> b.applyThreads(integer(v))),
                     key("stall-timeout", (b, v) -> b.stallTimeout(duration(v))));

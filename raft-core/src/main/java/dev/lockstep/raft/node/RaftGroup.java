@@ -195,8 +195,8 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
 
     /**
      * Returns the lowest {@linkplain RaftHost.Builder#applicationVersion application version} of
-     * this host and all {@link #members}, including learners and witnesses. Does not block or send
-     * messages.
+     * this host and all {@link #members}, including learners but not witnesses. Does not block or
+     * send messages.
      *
      * <p>A member that is down counts with the version that it last advertised, also after this
      * host restarts. The result drops when a member returns with a lower version. Use it to decide

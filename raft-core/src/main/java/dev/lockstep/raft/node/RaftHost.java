@@ -12,7 +12,9 @@ import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.ExtensionShutdown;
 import dev.lockstep.raft.runtime.GroupOptions;
 import dev.lockstep.raft.runtime.HostAttributes;
+import dev.lockstep.raft.runtime.HostGroups;
 import dev.lockstep.raft.runtime.HostRuntime;
+import dev.lockstep.raft.runtime.WitnessList;
 import dev.lockstep.raft.runtime.loop.JdkCaches;
 import dev.lockstep.raft.runtime.loop.Threads;
 import dev.lockstep.raft.runtime.monitor.GuardedListener;
@@ -183,6 +185,17 @@ public final class RaftHost implements AutoCloseable {
                 RaftGroup.class, new OpenGroup(handle, runtime.identity(), runtime.attributes()));
     }
 
+    /** Returns the groups for the application to open, which it may not on a listed witness. */
+    private HostGroups ownGroups() {
+        if (runtime.witnesses().isWitness()) {
+            throw new IllegalStateException(
+                    identity().node()
+                            + " is listed in witnesses, so it runs no state machine and opens the"
+                            + " other hosts' groups by itself. Open no group on this host");
+        }
+        return runtime.groups();
+    }
+
     private <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> operation) {
         return workers.call(() -> runtime.failStop().call(operation));
     }
@@ -258,8 +271,7 @@ public final class RaftHost implements AutoCloseable {
      *     RaftGroup#stopped}), or this host is closed
      */
     public RaftGroup open(String group, StateMachine machine) {
-        return runtime.failStop()
-                .call(() -> groupOf(runtime.groups().open(GroupId.of(group), machine)));
+        return runtime.failStop().call(() -> groupOf(ownGroups().open(GroupId.of(group), machine)));
     }
 
     /**
@@ -286,11 +298,7 @@ public final class RaftHost implements AutoCloseable {
      */
     public RaftGroup open(String group, List<NodeId> initialVoters, StateMachine machine) {
         return runtime.failStop()
-                .call(
-                        () ->
-                                groupOf(
-                                        runtime.groups()
-                                                .open(GroupId.of(group), initialVoters, machine)));
+                .call(() -> groupOf(ownGroups().open(GroupId.of(group), initialVoters, machine)));
     }
 
     /**
@@ -311,8 +319,7 @@ public final class RaftHost implements AutoCloseable {
      * @throws IllegalStateException if the group is already open or this host is closed
      */
     public RaftGroup join(String group, StateMachine machine) {
-        return runtime.failStop()
-                .call(() -> groupOf(runtime.groups().join(GroupId.of(group), machine)));
+        return runtime.failStop().call(() -> groupOf(ownGroups().join(GroupId.of(group), machine)));
     }
 
     /**
@@ -326,8 +333,7 @@ public final class RaftHost implements AutoCloseable {
      * @throws IllegalStateException if the group is already open or this host is closed
      */
     public RaftGroup openWitness(String group) {
-        return runtime.failStop()
-                .call(() -> groupOf(runtime.groups().openWitness(GroupId.of(group))));
+        return runtime.failStop().call(() -> groupOf(ownGroups().openWitness(GroupId.of(group))));
     }
 
     /**
@@ -344,11 +350,7 @@ public final class RaftHost implements AutoCloseable {
      */
     public RaftGroup openWitness(String group, List<NodeId> initialVoters) {
         return runtime.failStop()
-                .call(
-                        () ->
-                                groupOf(
-                                        runtime.groups()
-                                                .openWitness(GroupId.of(group), initialVoters)));
+                .call(() -> groupOf(ownGroups().openWitness(GroupId.of(group), initialVoters)));
     }
 
     /**
@@ -509,6 +511,7 @@ public final class RaftHost implements AutoCloseable {
         private @Nullable ClusterId cluster;
         private @Nullable NodeId node;
         private Peers peers = Peers.at(List.of());
+        private WitnessList witnesses = new WitnessList(List.of());
         private @Nullable Storage storage;
         private @Nullable Transport transport;
         private RaftOptions options = RaftOptions.defaults();
@@ -586,6 +589,22 @@ public final class RaftHost implements AutoCloseable {
          */
         public Builder peers(PeerResolver resolver, String... nodes) {
             peers = new Peers(Arrays.stream(nodes).map(NodeId::of).toList(), resolver);
+            return this;
+        }
+
+        /**
+         * Names the peers that are {@linkplain RaftHost#openWitness(String) witnesses} of every
+         * group. Give all hosts the same list. A listed host opens the other hosts' groups by
+         * itself, and its {@code open} and {@code join} methods throw {@link
+         * IllegalStateException}. The members of existing groups do not change. Default: none.
+         *
+         * <p>{@link #start} fails unless the witnesses are fewer than the other peers, or if this
+         * host is listed and stores a full replica.
+         *
+         * @throws IllegalArgumentException if a name is not a valid {@link NodeId}
+         */
+        public Builder witnesses(String... nodes) {
+            witnesses = new WitnessList(Arrays.stream(nodes).map(NodeId::of).toList());
             return this;
         }
 
@@ -827,6 +846,7 @@ public final class RaftHost implements AutoCloseable {
                     host.shutdown.add(extension::stop, extension::close);
                     extension.start(host);
                 }
+                host.runtime.witnesses().start();
             } catch (IOException | RuntimeException | Error e) {
                 try (host) {
                     throw e;
@@ -865,8 +885,10 @@ public final class RaftHost implements AutoCloseable {
                             hostTransport.maxMessageBytes(),
                             autopilot == null ? null : autopilot.rules,
                             sharedMembership);
+            witnesses.check(peers.nodes(), checked);
             LogStore store = hostStorage.open(clusterId, self);
             try {
+                witnesses.checkDirectory(store);
                 Workers hostWorkers = workers == null ? new Threads(self) : workers;
                 return new RaftHost(
                         hostWorkers,
@@ -876,6 +898,7 @@ public final class RaftHost implements AutoCloseable {
                                         store,
                                         hostTransport,
                                         peers,
+                                        witnesses,
                                         checked,
                                         allListeners(),
                                         allMetrics(self),

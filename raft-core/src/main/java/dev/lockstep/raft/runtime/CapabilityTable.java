@@ -200,14 +200,16 @@ public final class CapabilityTable {
         return of(node).zone();
     }
 
-    /** Returns the lowest application version of the members, or 0 if it is not certain. */
+    /** Returns the lowest application version of the full members, or 0 if it is not certain. */
     public int lowestApplicationVersion(@Nullable Configuration members) {
         if (members == null || !members.committed()) {
             return 0; // an uncommitted removal can be undone
         }
         int lowest = own().applicationVersion();
         for (ReplicaId member : members.membership().replicas()) {
-            lowest = Math.min(lowest, of(member.node()).applicationVersion());
+            if (!member.isWitness()) {
+                lowest = Math.min(lowest, of(member.node()).applicationVersion());
+            }
         }
         return lowest;
     }

@@ -161,6 +161,11 @@ public final class HostGroups {
         return open(group, WitnessStateMachine.INSTANCE);
     }
 
+    /** Opens a witness that takes its initial voters from the full replicas. */
+    GroupHandle openAnnounced(GroupId group) {
+        return open(group, nodes, FounderSource.ANNOUNCED, WitnessStateMachine.INSTANCE);
+    }
+
     /** Opens a witness of a group with the given initial voters. */
     public GroupHandle openWitness(GroupId group, List<NodeId> founders) {
         return open(group, founders, WitnessStateMachine.INSTANCE);
@@ -254,9 +259,7 @@ public final class HostGroups {
         first.metrics().groupOpened(group);
         attachAutopilot(handle);
         newGroups.opened(
-                handle,
-                source != FounderSource.CONFIGURED || !options.sharesMembership(),
-                source == FounderSource.CLUSTER);
+                handle, source != FounderSource.CONFIGURED || !options.sharesMembership(), source);
         opener.add(
                 new Request(
                         group, voters, source, nodes, machine, handle, assignment.snapshot, seed));

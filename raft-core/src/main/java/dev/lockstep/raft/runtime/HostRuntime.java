@@ -89,6 +89,7 @@ public final class HostRuntime {
     private final QueryLoops queryLoops;
     private final LoopPlacement placement;
     private final HostGroups groups;
+    private final WitnessGroups witnesses;
     private final AttributeExchange attributes;
     private final HostDrain drain;
     private final LoopWatch watch;
@@ -115,6 +116,7 @@ public final class HostRuntime {
             LogStore store,
             Transport transport,
             Peers peers,
+            WitnessList witnesses,
             GroupOptions options,
             RaftListener listener,
             RaftMetrics metrics,
@@ -154,6 +156,8 @@ public final class HostRuntime {
         RecentErrors errors = new RecentErrors(clock);
         metrics = GuardedMetrics.of(parts.metrics());
         List<RaftListener> listeners = new ArrayList<>(List.of(errors, parts.listener()));
+        WitnessCheck witnessCheck = new WitnessCheck(parts.witnesses());
+        listeners.add(witnessCheck);
         if (metrics != RaftMetrics.NONE) {
             listeners.add(new MetricsListener(store.identity().node(), metrics));
         }
@@ -248,6 +252,15 @@ public final class HostRuntime {
                                 sessions,
                                 listener,
                                 parts.options()::applyChanges));
+        witnesses =
+                new WitnessGroups(
+                        parts.witnesses(),
+                        self.node(),
+                        witnessCheck,
+                        groups,
+                        open,
+                        hostLoops.first(),
+                        new GroupNames(hostLoops.first(), self, open));
         resources.add(
                 new StoredResources(
                         store, sessions, hostLoops.first().snapshotTurns(), open.values()));
@@ -269,6 +282,7 @@ public final class HostRuntime {
                                 hostLoops,
                                 hostLoops.first().failureDetector(),
                                 attributes,
+                                witnesses,
                                 store,
                                 writer.faults(),
                                 memory,
@@ -373,6 +387,10 @@ public final class HostRuntime {
 
     public HostGroups groups() {
         return groups;
+    }
+
+    public WitnessGroups witnesses() {
+        return witnesses;
     }
 
     public HostInspector inspector() {

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.state.FounderSource;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
@@ -55,6 +56,9 @@ final class NewGroups {
     private static final class Waiting {
         final long openedNanos;
 
+        /** False if the group takes its initial voters from other hosts. */
+        final boolean needsVoters;
+
         /** When the group was last seen to await bootstrap. */
         long bootstrapNanos;
 
@@ -63,7 +67,8 @@ final class NewGroups {
 
         volatile @Nullable List<NodeId> told;
 
-        Waiting(long nowNanos) {
+        Waiting(long nowNanos, boolean needsVoters) {
+            this.needsVoters = needsVoters;
             openedNanos = nowNanos;
             bootstrapNanos = nowNanos;
             queriedNanos = nowNanos;
@@ -81,14 +86,15 @@ final class NewGroups {
      * Watches a group until it has been bootstrapped and has had a leader.
      *
      * @param isReference whether its voters count as the cluster's
-     * @param awaitsVoters whether it cannot bootstrap until it is told the voters
+     * @param source where it gets its initial voters
      */
-    synchronized void opened(GroupHandle group, boolean isReference, boolean awaitsVoters) {
+    synchronized void opened(GroupHandle group, boolean isReference, FounderSource source) {
+        boolean awaitsVoters = source == FounderSource.CLUSTER;
         unopened.remove(group.group());
         if (isReference) {
             references.add(group);
         }
-        waiting.put(group, new Waiting(loop.clock().nanoTime()));
+        waiting.put(group, new Waiting(loop.clock().nanoTime(), source != FounderSource.ANNOUNCED));
         if (!polling && (awaitsVoters || references.size() > (isReference ? 1 : 0))) {
             polling = true;
             loop.post(this::poll);
@@ -155,7 +161,10 @@ final class NewGroups {
         // The application may be about to open the groups that this host stores.
         int timeouts = unopened.isEmpty() ? 1 : UNOPENED_ELECTION_TIMEOUTS;
         boolean isEarly = now - state.openedNanos < timeouts * timeoutNanos;
-        if (voters != null && !voters.equals(state.told) && !(voters.isEmpty() && isEarly)) {
+        if (state.needsVoters
+                && voters != null
+                && !voters.equals(state.told)
+                && !(voters.isEmpty() && isEarly)) {
             group.turn().post(() -> tell(group, state, voters));
         }
         return false;
@@ -169,7 +178,7 @@ final class NewGroups {
     }
 
     /** Runs on the group's loop, and returns whether the replica was open to take the event. */
-    private static boolean step(GroupHandle group, Event event) {
+    static boolean step(GroupHandle group, Event event) {
         Replica replica = group.coreLoop().replicas().get(group.group().key());
         if (replica == null || group.lifecycle().rejection() != null) {
             return false;

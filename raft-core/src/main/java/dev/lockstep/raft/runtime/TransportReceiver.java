@@ -36,6 +36,7 @@ final class TransportReceiver implements Transport.Receiver {
     private final CoreLoops loops;
     private final HostFailureDetector failureDetector;
     private final AttributeExchange attributes;
+    private final WitnessGroups witnesses;
     private final LogStore store;
     private final FaultRecorder faults;
     private final MemoryBudget memory;
@@ -45,6 +46,7 @@ final class TransportReceiver implements Transport.Receiver {
             CoreLoops loops,
             HostFailureDetector failureDetector,
             AttributeExchange attributes,
+            WitnessGroups witnesses,
             LogStore store,
             FaultRecorder faults,
             MemoryBudget memory,
@@ -52,6 +54,7 @@ final class TransportReceiver implements Transport.Receiver {
         this.loops = loops;
         this.failureDetector = failureDetector;
         this.attributes = attributes;
+        this.witnesses = witnesses;
         this.store = store;
         this.faults = faults;
         this.memory = memory;
@@ -87,6 +90,9 @@ final class TransportReceiver implements Transport.Receiver {
     @Override
     public void received(Envelope envelope) {
         failureDetector.heard(envelope.from().node());
+        if (witnesses.consumes(envelope)) {
+            return;
+        }
         if (envelope.message() instanceof FoundingState probe && !loops.isOpen(envelope.group())) {
             respondForUnopened(envelope, probe);
         } else if (envelope.message() instanceof RequestAttributes request) {
@@ -156,6 +162,7 @@ final class TransportReceiver implements Transport.Receiver {
         LOG.debug("Connected to {}", peer);
         loops.first().post(() -> attributes.connected(peer));
         loops.all().forEach(each -> each.post(() -> each.replicas().connection(peer, true)));
+        witnesses.connected(peer);
     }
 
     @Override

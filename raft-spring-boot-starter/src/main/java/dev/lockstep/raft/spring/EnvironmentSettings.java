@@ -37,7 +37,7 @@ final class EnvironmentSettings {
     /** What a temporary node ignores: its identity, its directory and all that uses the network. */
     private static final Pattern DEPLOYMENT_KEY =
             Pattern.compile(
-                    "lockstep(cluster|node|peer|seed|storagedirectory|transport|tls|admin|client|autopilot).*");
+                    "lockstep(cluster|node|peer|witness|seed|storagedirectory|transport|tls|admin|client|autopilot).*");
 
     private static final Logger LOG = LoggerFactory.getLogger(EnvironmentSettings.class);
     private static final Pattern DATA_SIZE = Pattern.compile("(?i)^\\s*([\\d.]+\\s*[KMGT])B\\s*$");

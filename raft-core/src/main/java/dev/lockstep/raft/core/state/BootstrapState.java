@@ -30,7 +30,9 @@ public final class BootstrapState {
             boolean mayFound,
             FounderSource source) {
         this.source = source;
-        this.awaitsVoters = source == FounderSource.CLUSTER && held == null;
+        this.awaitsVoters =
+                (source == FounderSource.CLUSTER || source == FounderSource.ANNOUNCED)
+                        && held == null;
         this.mayBootstrap = mayFound;
         this.others = others;
         List<NodeId> sorted = initialNodes.stream().sorted().toList();

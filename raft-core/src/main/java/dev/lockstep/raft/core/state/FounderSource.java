@@ -9,5 +9,8 @@ public enum FounderSource {
     CLUSTER_OR_CONFIGURED,
 
     /** The voters of the host's other groups. Bootstrap waits until they are known. */
-    CLUSTER
+    CLUSTER,
+
+    /** The list that the full replicas announce. Bootstrap waits until one of them has. */
+    ANNOUNCED
 }

@@ -1,0 +1,161 @@
+package dev.lockstep.raft.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.StorageException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Hosts {@code n1} and {@code n2} hold the state, and a third is only named as a witness. */
+@Timeout(120)
+class ConfiguredWitnessTest {
+    private static final RaftOptions OPTIONS =
+            RaftOptions.defaults().with().electionTimeout(Duration.ofMillis(200)).build();
+
+    private final MemoryNetwork network = new MemoryNetwork();
+    private final Map<String, MemoryStorage> disks = new TreeMap<>();
+    private final Map<String, RaftHost> hosts = new TreeMap<>();
+    private String witness = "w";
+    private boolean shared;
+
+    @AfterEach
+    void stopAll() throws IOException {
+        for (RaftHost host : hosts.values()) {
+            host.close();
+        }
+    }
+
+    /** The first node by name coordinates the bootstrap. */
+    @ParameterizedTest
+    @CsvSource({"w, false", "arbiter, true"})
+    void witnessFollowsGroupsAsTheyOpenAndClose(String name, boolean sharedMembership)
+            throws IOException {
+        witness = name;
+        shared = sharedMembership;
+        List.of("n1", "n2", witness).forEach(this::start);
+        RaftGroup first = openOnBoth("first");
+        assertThat(first.propose(Payload.of(1)).join().asLong()).isEqualTo(1);
+        assertThat(first.members().membership().on(NodeId.of(witness)).isWitness()).isTrue();
+        await().until(() -> first.lowestApplicationVersion() == 2);
+
+        assertThat(openOnBoth("later").propose(Payload.of(5)).join().asLong()).isEqualTo(5);
+        hosts.get("n1").group("later").close();
+        hosts.get("n2").group("later").close();
+        await().until(() -> hosts.get(witness).unopened().size() == 1);
+        await().until(() -> hosts.get(witness).health().isReady());
+
+        hosts.remove(witness).close();
+        start(witness);
+        RaftGroup later = openOnBoth("later");
+        assertThat(later.propose(Payload.of(1)).join().asLong()).isEqualTo(6);
+        hosts.remove("n2").close();
+        assertThat(later.read(Payload.EMPTY).join().asLong()).isEqualTo(6);
+    }
+
+    @Test
+    void witnessIsAddedToAGroupThatWasBootstrappedWithoutIt() {
+        List.of("n1", "n2", "w").forEach(this::start);
+        List<NodeId> founders = List.of(NodeId.of("n1"), NodeId.of("n2"));
+        RaftGroup group = hosts.get("n1").open("sum", founders, new SumMachine());
+        hosts.get("n2").open("sum", founders, new SumMachine());
+        group.propose(Payload.of(1)).join();
+        assertThat(group.members().membership().voters()).hasSize(2);
+
+        group.changeMembers(MembershipChange.builder().addWitness("w").build()).join();
+        group.awaitVoter(NodeId.of("w")).join();
+        assertThat(group.members().membership().hasWitnesses()).isTrue();
+    }
+
+    @Test
+    void listedWitnessThatRunsTheApplicationBootstrapsNothing() throws IOException {
+        List.of("n1", "n2").forEach(this::start);
+        hosts.put("w", builder("w").witnesses().start());
+        hosts.get("w").open("sum", new SumMachine());
+        RaftGroup group = openOnBoth("sum");
+        await().untilAsserted(
+                        () ->
+                                assertThat(hosts.get("n1").status().toString())
+                                        .contains("FOUNDING_WAITS"));
+        assertThat(group.status().leader()).isNull();
+
+        hosts.remove("w").close();
+        disks.remove("w");
+        start("w");
+        group.awaitReady().join();
+        assertThat(group.members().membership().hasWitnesses()).isTrue();
+    }
+
+    @Test
+    void witnessRefusesADirectoryWithAFullReplicaAndKeepsItsData() throws IOException {
+        hosts.put("w", builder("w").peers("w=h:3").witnesses().start());
+        hosts.get("w").open("sum", new SumMachine()).propose(Payload.of(7)).join();
+        hosts.remove("w").close();
+
+        assertThatThrownBy(builder("w")::start)
+                .isInstanceOf(StorageException.class)
+                .hasMessageContaining("holds a full replica of group sum")
+                .hasMessageContaining("lockstep members add w --witness");
+
+        hosts.put("w", builder("w").peers("w=h:3").witnesses().start());
+        RaftGroup group = hosts.get("w").open("sum", new SumMachine());
+        assertThat(group.read(Payload.EMPTY).join().asLong()).isEqualTo(7);
+    }
+
+    @Test
+    void settingsThatCannotWorkAreRefused() {
+        assertThatThrownBy(builder("n1").witnesses("w", "n2")::start)
+                .hasMessageContaining("too many witnesses");
+        assertThatThrownBy(builder("n1").witnesses("x")::start)
+                .hasMessageContaining("not among the peers");
+        assertThatThrownBy(
+                        builder("n1").autopilot(AutopilotOptions.defaults().withStandbys("w"))
+                                ::start)
+                .hasMessageContaining("both witnesses and autopilot.standbys");
+        start("w");
+        assertThatThrownBy(() -> hosts.get("w").open("sum", new SumMachine()))
+                .isInstanceOf(IllegalStateException.class)
+                .hasMessageContaining("is listed in witnesses");
+    }
+
+    private RaftGroup openOnBoth(String group) {
+        hosts.get("n2").open(group, new SumMachine());
+        return hosts.get("n1").open(group, new SumMachine());
+    }
+
+    private void start(String node) {
+        try {
+            hosts.put(node, builder(node).start());
+        } catch (IOException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private RaftHost.Builder builder(String node) {
+        RaftHost.Builder builder =
+                RaftHost.builder()
+                        .cluster("test")
+                        .node(node)
+                        .peers("n1=h:1", "n2=h:2", witness + "=h:3")
+                        .witnesses(witness)
+                        .storage(disks.computeIfAbsent(node, n -> new MemoryStorage()))
+                        .transport(network.transport())
+                        .options(OPTIONS);
+        return node.equals(witness)
+                ? builder
+                : builder.applicationVersion(2).sharedMembership(shared);
+    }
+}
