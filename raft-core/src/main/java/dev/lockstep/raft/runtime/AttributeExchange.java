@@ -5,14 +5,19 @@ import dev.lockstep.raft.message.RequestAttributes;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.options.PeerTimeouts;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.spi.HostIdentity;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * Exchanges attributes with every connected host.
@@ -30,6 +35,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 public final class AttributeExchange {
     private static final long NO_GROUP = 0;
     private static final long NONE = 0;
+    private static final String TIMEOUTS = "lockstep.election-timeouts";
     private static final long FIRST_RETRY_NANOS = Duration.ofMillis(100).toNanos();
 
     /** A host of an older version never replies, and cannot be told from a lossy link. */
@@ -52,11 +58,15 @@ public final class AttributeExchange {
     private volatile HostAttributes own;
     private long version;
     private boolean relayScheduled;
+    private volatile String ownTimeouts = "";
+    private Set<String> peerTimeouts = Set.of();
+    private volatile Consumer<PeerTimeouts> timeoutsListener = unused -> {};
 
     private static final class Peer {
         final NodeId node;
         volatile Map<String, String> attributes = Map.of();
 
+        String timeouts = "";
         boolean connected;
         long connections;
         long announcedVersion = NONE;
@@ -94,6 +104,31 @@ public final class AttributeExchange {
     void memoryChanged() {
         updateOwnCapabilities();
         loop.post(this::announce);
+    }
+
+    /** Advertises the result of {@link PeerTimeouts#describe}. Called by one thread at a time. */
+    void advertiseTimeouts(String text) {
+        if (!text.equals(ownTimeouts)) {
+            ownTimeouts = text;
+            loop.post(this::announce);
+        }
+    }
+
+    /** Sets the listener for the connected hosts' timeouts, before the transport starts. */
+    void onPeerTimeouts(Consumer<PeerTimeouts> listener) {
+        timeoutsListener = listener;
+    }
+
+    private void reviewTimeouts() {
+        Set<String> now =
+                peers.values().stream()
+                        .filter(peer -> peer.connected)
+                        .map(peer -> peer.timeouts)
+                        .collect(Collectors.toSet());
+        if (!now.equals(peerTimeouts)) {
+            peerTimeouts = now;
+            timeoutsListener.accept(new PeerTimeouts(now));
+        }
     }
 
     /**
@@ -148,6 +183,8 @@ public final class AttributeExchange {
         Peer peer = peer(node);
         peer.connected = true;
         peer.attributes = Map.of(); // it may have restarted, on a version that never replies
+        peer.timeouts = "";
+        reviewTimeouts();
         table.forgetConnection(node);
         request(peer);
         long connection = ++peer.connections;
@@ -165,6 +202,7 @@ public final class AttributeExchange {
     void disconnected(NodeId node) {
         Peer peer = peer(node);
         peer.connected = false;
+        reviewTimeouts();
         peer.pendingRequest = NONE;
         table.forgetConnection(node);
     }
@@ -173,6 +211,9 @@ public final class AttributeExchange {
         Map<String, String> all = new TreeMap<>(own.values());
         all.putAll(table.own().values());
         all.putAll(table.export());
+        if (!ownTimeouts.isEmpty()) {
+            all.put(TIMEOUTS, ownTimeouts);
+        }
         loop.send(from, self, NO_GROUP, new AttributesReply(request.id(), all));
         Peer peer = peer(from);
         // A delayed request from before the peer's first announcement must not undo it.
@@ -187,6 +228,8 @@ public final class AttributeExchange {
         if (peer.pendingRequest != NONE && reply.id() == peer.pendingRequest) {
             peer.pendingRequest = NONE;
             Map<String, String> visible = new TreeMap<>(reply.attributes());
+            peer.timeouts = Objects.requireNonNullElse(visible.remove(TIMEOUTS), "");
+            reviewTimeouts();
             visible.keySet()
                     .removeIf(
                             key ->

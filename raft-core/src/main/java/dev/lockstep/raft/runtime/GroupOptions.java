@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.runtime.options.ChangeRules;
 import dev.lockstep.raft.runtime.options.Overrides;
+import dev.lockstep.raft.runtime.options.PeerTimeouts;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import java.util.List;
 import java.util.Map;
@@ -24,9 +25,10 @@ public final class GroupOptions {
     private final @Nullable AutopilotRules autopilot;
     private final boolean sharedMembership;
 
-    // Both are written under this object's lock.
+    // All are written under this object's lock.
     private volatile Overrides overrides = Overrides.NONE;
     private volatile RaftOptions effectiveHost;
+    private volatile PeerTimeouts peerTimeouts = PeerTimeouts.NONE;
 
     /**
      * Checks the options of the host and of the named groups.
@@ -124,7 +126,17 @@ public final class GroupOptions {
 
     /** Returns the options in effect for a group with the given configured options. */
     RaftOptions effective(GroupId group, RaftOptions configured) {
-        return effective(group, configured, overrides, effectiveHost);
+        return fitToPeers(
+                group, effective(group, configured, overrides, effectiveHost), configured);
+    }
+
+    /** Shortens a heartbeat interval that is too long for a connected host. */
+    RaftOptions fitToPeers(GroupId group, RaftOptions options, RaftOptions configured) {
+        return peerTimeouts.fit(group, options, configured, host);
+    }
+
+    void peerTimeouts(PeerTimeouts next) {
+        peerTimeouts = next;
     }
 
     /** Returns a group's options under the given overrides, which give the host {@code newHost}. */

@@ -6,6 +6,7 @@ import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.options.ChangeRules;
 import dev.lockstep.raft.runtime.options.OptionText;
 import dev.lockstep.raft.runtime.options.Overrides;
+import dev.lockstep.raft.runtime.options.PeerTimeouts;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.runtime.replica.HostFailureDetector;
 import dev.lockstep.raft.spi.MemoryBudget;
@@ -63,6 +64,20 @@ public final class OptionChanger {
         this.attributes = attributes;
         this.configuredMemoryBytes = memory.limitBytes();
         this.configuredRate = snapshots.bytesPerSecond();
+        attributes.onPeerTimeouts(this::fitHeartbeats);
+    }
+
+    private void fitHeartbeats(PeerTimeouts peers) {
+        synchronized (options) {
+            options.peerTimeouts(peers);
+            for (GroupHandle handle : groups) {
+                try {
+                    options.applyChanges(handle);
+                } catch (IllegalArgumentException e) {
+                    // The group is opening with options that conflict, and reports that itself.
+                }
+            }
+        }
     }
 
     /** Returns the options in effect. */
@@ -163,6 +178,7 @@ public final class OptionChanger {
 
     private void apply(Plan next, List<GroupHandle> open) {
         options.override(next.overrides(), next.host());
+        attributes.advertiseTimeouts(PeerTimeouts.describe(next.overrides()));
         failureDetector.electionTimeout(next.host().electionTimeout().toNanos());
         configuredRate.ifPresent(
                 rate -> snapshots.bytesPerSecond(next.overrides().snapshotBytesPerSecond(rate)));
@@ -173,7 +189,11 @@ public final class OptionChanger {
             attributes.memoryChanged();
         }
         for (GroupHandle handle : open) {
-            RaftOptions own = next.groups().getOrDefault(handle.group(), next.host());
+            RaftOptions own =
+                    options.fitToPeers(
+                            handle.group(),
+                            next.groups().getOrDefault(handle.group(), next.host()),
+                            handle.configuredOptions());
             // A replica adjusts its memory in its turn, which an idle one would not get.
             if (resized || !own.equals(handle.options())) {
                 handle.changeOptions(own);

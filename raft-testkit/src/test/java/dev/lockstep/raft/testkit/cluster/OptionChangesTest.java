@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
@@ -131,6 +132,49 @@ class OptionChangesTest {
                                 assertThatIllegalArgumentException()
                                         .isThrownBy(() -> host.changeOptions(change, List.of()))
                                         .withMessageContaining(reason));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "groups.g."})
+    void followerThatRestartsWithoutTheRaisedTimeoutsKeepsItsLeader(String prefix) {
+        ReplicatedGroup<Counter> group = start(RaftOptions.defaults(), 1);
+        String leader = group.leader();
+        setOnAll(prefix + "election-timeout", "15s");
+        setOnAll(prefix + "heartbeat-interval", "5s");
+        cluster.pass(Duration.ofSeconds(1));
+        cluster.stop(others(leader).get(0));
+        cluster.start(others(leader).get(0));
+        assertKeepsLeading(group, leader);
+    }
+
+    @Test
+    void leaderThatRestartedWithoutTheLoweredTimeoutsKeepsItsFollowers() {
+        ReplicatedGroup<Counter> group =
+                start(
+                        RaftOptions.defaults()
+                                .with()
+                                .electionTimeout(Duration.ofSeconds(30))
+                                .build(),
+                        1);
+        setOnAll("heartbeat-interval", "100ms");
+        setOnAll("election-timeout", "1s");
+        String restarted = others(group.leader()).get(0);
+        cluster.stop(restarted);
+        cluster.start(restarted);
+        cluster.pass(Duration.ofSeconds(2));
+        group.onLeader().transferLeadership(NodeId.of(restarted)).join();
+        assertKeepsLeading(group, restarted);
+    }
+
+    private void assertKeepsLeading(ReplicatedGroup<Counter> group, String leader) {
+        cluster.pass(Duration.ofSeconds(1));
+        for (int i = 0; i < 60; i++) {
+            cluster.pass(Duration.ofMillis(200));
+            assertThat(group.on(leader).status().role()).isEqualTo(Role.LEADER);
+            for (String follower : others(leader)) {
+                assertThat(group.on(follower).status().role()).isEqualTo(Role.FOLLOWER);
+            }
+        }
     }
 
     @Test
