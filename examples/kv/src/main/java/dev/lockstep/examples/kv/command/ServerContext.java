@@ -5,6 +5,7 @@ import dev.lockstep.examples.kv.protocol.RequestMemory;
 import dev.lockstep.examples.kv.store.KvStore;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.spi.Clock;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -15,6 +16,7 @@ public final class ServerContext {
     private final Clock clock;
     private volatile int port;
     private final long startedNanos;
+    private long nextTlsLogNanos;
     private final AtomicInteger clients = new AtomicInteger();
     private final AtomicLong connections = new AtomicLong();
     private final AtomicLong commands = new AtomicLong();
@@ -47,6 +49,17 @@ public final class ServerContext {
         this.store = store;
         this.clock = clock;
         this.startedNanos = clock.nanoTime();
+        this.nextTlsLogNanos = startedNanos;
+    }
+
+    /** Returns true at most once a minute, so that health checkers cannot flood the log. */
+    public synchronized boolean mayLogTlsFailure() {
+        long nowNanos = clock.nanoTime();
+        if (nowNanos - nextTlsLogNanos < 0) {
+            return false;
+        }
+        nextTlsLogNanos = nowNanos + TimeUnit.MINUTES.toNanos(1);
+        return true;
     }
 
     public RaftGroup group() {

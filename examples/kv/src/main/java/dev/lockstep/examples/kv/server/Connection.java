@@ -32,6 +32,7 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Executes one client's requests and replies to them in arrival order.
@@ -392,11 +393,16 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
         }
         if (cause.getCause() instanceof SSLException) {
             // The message is not logged: it can quote a password that was sent in plaintext.
-            disconnect(
-                    context,
-                    cause.getCause() instanceof NotSslRecordException
-                            ? "it sent plaintext, but this port requires TLS"
-                            : "TLS failed with " + cause.getCause().getClass().getSimpleName());
+            log.atLevel(session.serverContext().mayLogTlsFailure() ? Level.INFO : Level.DEBUG)
+                    .log(
+                            "Disconnecting client {}: {}. Further TLS failures in the next minute are logged at DEBUG",
+                            session.id(),
+                            cause.getCause() instanceof NotSslRecordException
+                                    ? "it sent plaintext, but this port requires TLS"
+                                    : "TLS failed with "
+                                            + cause.getCause().getClass().getSimpleName());
+            closing = true;
+            context.close();
             return;
         }
         if (cause instanceof DecoderException && cause.getCause() != null) {

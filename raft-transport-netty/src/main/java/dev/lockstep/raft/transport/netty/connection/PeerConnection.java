@@ -16,6 +16,7 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -243,6 +244,14 @@ abstract class PeerConnection extends FrameReader {
         }
         if (cause instanceof SSLException) {
             tlsFailed(ctx, cause);
+            return;
+        }
+        SslHandler tls = ctx.pipeline().get(SslHandler.class);
+        if (thrown instanceof DecoderException
+                && cause instanceof RuntimeException
+                && tls != null
+                && !tls.handshakeFuture().isSuccess()) {
+            malformed(ctx, cause.toString()); // TLS engines do not wrap every parsing error
             return;
         }
         if (!(cause instanceof IOException)) { // an IOException is just a broken connection

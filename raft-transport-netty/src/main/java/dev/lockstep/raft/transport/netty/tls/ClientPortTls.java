@@ -149,7 +149,7 @@ public final class ClientPortTls {
         // OpenSSL needs direct buffers for each call, even if the channel allocates only heap.
         ByteBufAllocator allocator =
                 channel.alloc().isDirectBufferPooled() ? channel.alloc() : BoundedAllocator.SHARED;
-        SslHandler handler = current.context.newHandler(allocator, work);
+        SslHandler handler = new QuietSslHandler(current.context.newEngine(allocator), work);
         handler.setHandshakeTimeoutMillis(0);
         handler.setWrapDataSize(RECORD_BYTES);
         handler.setCloseNotifyFlushTimeoutMillis(CLOSE_NOTIFY_MILLIS);

@@ -206,7 +206,9 @@ public final class TlsManager {
     public SslHandler handler(Channel channel, boolean dials, Executor work) {
         Credentials with = current;
         SslHandler handler =
-                (dials ? with.dialling() : with.accepting()).newHandler(channel.alloc(), work);
+                new QuietSslHandler(
+                        (dials ? with.dialling() : with.accepting()).newEngine(channel.alloc()),
+                        work);
         handler.setHandshakeTimeoutMillis(0); // the connection's handshake timeout covers TLS
         handler.setWrapDataSize(RECORD_BYTES);
         handler.setCloseNotifyFlushTimeoutMillis(CLOSE_NOTIFY_MILLIS);
