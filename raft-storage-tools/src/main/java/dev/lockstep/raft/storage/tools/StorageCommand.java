@@ -237,18 +237,23 @@ final class StorageCommand {
                     spec().subcommands().get("cut"),
                     "specify either --at-damage, or both --group and --after");
         }
-        try (DataDirectory opened = DataDirectory.exclusive(directory)) {
-            if (!needsRun(target, directory, confirmation)) {
-                return DONE;
-            }
-            CutCommand cut = new CutCommand(opened, terminal(), target.directory());
-            if (group != null && after != null) {
-                cut.afterIndex(group, after, confirmation.yes);
-            } else {
-                cut.atDamage(confirmation.yes);
-            }
-            return DONE;
-        }
+        return keepingOwner(
+                directory,
+                target.directory(),
+                () -> {
+                    try (DataDirectory opened = DataDirectory.exclusive(directory)) {
+                        if (!needsRun(target, directory, confirmation)) {
+                            return DONE;
+                        }
+                        CutCommand cut = new CutCommand(opened, terminal(), target.directory());
+                        if (group != null && after != null) {
+                            cut.afterIndex(group, after, confirmation.yes);
+                        } else {
+                            cut.atDamage(confirmation.yes);
+                        }
+                        return DONE;
+                    }
+                });
     }
 
     @Command(
@@ -310,15 +315,20 @@ final class StorageCommand {
             throw new ParameterException(
                     spec().subcommands().get("restore"), "invalid --voters: " + e.getMessage());
         }
-        if (!needsRun(target, null, confirmation)) {
-            return DONE;
-        }
-        new RestoreCommand(
-                        terminal(),
-                        new RestoreSources(terminal(), backups, allowIncomplete),
-                        target.directory())
-                .run(cluster.id(), voters, indexFloor, termFloor, confirmation.yes);
-        return DONE;
+        return keepingOwner(
+                null,
+                target.directory(),
+                () -> {
+                    if (!needsRun(target, null, confirmation)) {
+                        return DONE;
+                    }
+                    new RestoreCommand(
+                                    terminal(),
+                                    new RestoreSources(terminal(), backups, allowIncomplete),
+                                    target.directory())
+                            .run(cluster.id(), voters, indexFloor, termFloor, confirmation.yes);
+                    return DONE;
+                });
     }
 
     @Command(
@@ -346,18 +356,23 @@ final class StorageCommand {
             @Mixin Confirmation confirmation)
             throws IOException {
         checkFloor("recover", termFloor);
-        try (DataDirectory opened = DataDirectory.exclusive(directory)) {
-            if (!needsRun(target, directory, confirmation)) {
-                return DONE;
-            }
-            new RecoverCommand(opened, terminal(), target.directory())
-                    .run(
-                            cluster.id(),
-                            groups == null ? List.of() : groups,
-                            termFloor,
-                            confirmation.yes);
-            return DONE;
-        }
+        return keepingOwner(
+                directory,
+                target.directory(),
+                () -> {
+                    try (DataDirectory opened = DataDirectory.exclusive(directory)) {
+                        if (!needsRun(target, directory, confirmation)) {
+                            return DONE;
+                        }
+                        new RecoverCommand(opened, terminal(), target.directory())
+                                .run(
+                                        cluster.id(),
+                                        groups == null ? List.of() : groups,
+                                        termFloor,
+                                        confirmation.yes);
+                        return DONE;
+                    }
+                });
     }
 
     @Command(
@@ -370,13 +385,19 @@ final class StorageCommand {
             @Mixin Target target,
             @Mixin Confirmation confirmation)
             throws IOException {
-        try (DataDirectory opened = DataDirectory.forRescue(directory, terminal())) {
-            if (!needsRun(target, directory, confirmation)) {
-                return DONE;
-            }
-            new RescueCommand(terminal(), target.directory()).run(opened, confirmation.yes);
-            return DONE;
-        }
+        return keepingOwner(
+                directory,
+                target.directory(),
+                () -> {
+                    try (DataDirectory opened = DataDirectory.forRescue(directory, terminal())) {
+                        if (!needsRun(target, directory, confirmation)) {
+                            return DONE;
+                        }
+                        new RescueCommand(terminal(), target.directory())
+                                .run(opened, confirmation.yes);
+                        return DONE;
+                    }
+                });
     }
 
     @Command(
@@ -389,8 +410,13 @@ final class StorageCommand {
     int allowFounding(
             @Parameters(paramLabel = "DIRECTORY") Path directory, @Mixin Confirmation confirmation)
             throws IOException {
-        new AllowFoundingCommand(directory, terminal()).run(confirmation.yes);
-        return DONE;
+        return keepingOwner(
+                directory,
+                null,
+                () -> {
+                    new AllowFoundingCommand(directory, terminal()).run(confirmation.yes);
+                    return DONE;
+                });
     }
 
     @Command(
@@ -408,10 +434,15 @@ final class StorageCommand {
                     @Nullable GroupId group,
             @Mixin Confirmation confirmation)
             throws IOException {
-        try (DataDirectory opened = DataDirectory.exclusive(directory)) {
-            new ClearFaultCommand(opened, terminal()).run(group, confirmation.yes);
-            return DONE;
-        }
+        return keepingOwner(
+                directory,
+                null,
+                () -> {
+                    try (DataDirectory opened = DataDirectory.exclusive(directory)) {
+                        new ClearFaultCommand(opened, terminal()).run(group, confirmation.yes);
+                        return DONE;
+                    }
+                });
     }
 
     @Command(
@@ -451,10 +482,16 @@ final class StorageCommand {
                     spec().subcommands().get("move-snapshots"),
                     "--claim needs --to, and excludes --lost");
         }
-        try (DataDirectory opened = DataDirectory.exclusive(directory)) {
-            new MoveSnapshotsCommand(opened, terminal()).run(to, lost, claim, confirmation.yes);
-            return DONE;
-        }
+        return keepingOwner(
+                directory,
+                to,
+                () -> {
+                    try (DataDirectory opened = DataDirectory.exclusive(directory)) {
+                        new MoveSnapshotsCommand(opened, terminal())
+                                .run(to, lost, claim, confirmation.yes);
+                        return DONE;
+                    }
+                });
     }
 
     @Command(
@@ -473,8 +510,27 @@ final class StorageCommand {
                     @Nullable Path source,
             @Mixin Confirmation confirmation)
             throws IOException {
-        new DiscardCommand(directory, terminal()).run(source, confirmation.yes);
-        return DONE;
+        return keepingOwner(
+                source == null ? directory : source,
+                null,
+                () -> {
+                    new DiscardCommand(directory, terminal()).run(source, confirmation.yes);
+                    return DONE;
+                });
+    }
+
+    private interface Action {
+        int run() throws IOException;
+    }
+
+    /** Runs a command that creates or replaces a host's files; see {@link Ownership}. */
+    private int keepingOwner(@Nullable Path source, @Nullable Path target, Action command)
+            throws IOException {
+        try (Ownership ownership = new Ownership(source, target, terminal())) {
+            int exit = command.run();
+            ownership.succeeded();
+            return exit;
+        }
     }
 
     /** Undoes an interrupted attempt. Returns false if that attempt had completed the target. */

@@ -3,6 +3,7 @@ package dev.lockstep.raft.storage.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.Fault;
@@ -15,8 +16,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -139,6 +142,71 @@ class RecordedFaultTest {
         assertThat(Tool.run("clear-fault", data, "--yes").exit()).isZero();
         assertThat(faultOf(OTHER, data)).isNull();
         assertThat(Tool.run("verify", data).exit()).isZero();
+    }
+
+    @Test
+    void filesThatRootCreatesGoToTheUserOfTheHost() throws IOException {
+        assumeTrue("root".equals(System.getProperty("user.name")), "needs root");
+        record(null, REVERTED);
+        Files.delete(data.resolve("lock"));
+        Path service = Files.createDirectory(root.resolve("service"));
+        for (Path path : ownedByRoot()) {
+            Files.setAttribute(path, "unix:uid", 4711);
+        }
+        Path key = Files.createFile(data.resolve("private.key"));
+        Path link = Files.createSymbolicLink(data.resolve("damaged-link"), key);
+        Path cut = root.resolve("cut");
+        Path rescued = Files.createDirectory(root.resolve("mount"));
+        Path backup = root.resolve("backup");
+        List<List<Object>> commands =
+                List.of(
+                        List.of("clear-fault", data),
+                        List.of("move-snapshots", data, "--to", root.resolve("new/volume")),
+                        List.of("move-snapshots", data, "--back"),
+                        List.of("cut", data, "--into", cut, "--group", "sum", "--after", 2),
+                        List.of("rescue", cut, "--into", rescued),
+                        List.of(
+                                "recover",
+                                rescued,
+                                "--into",
+                                root.resolve("new/data"),
+                                "--cluster",
+                                "new",
+                                "--group",
+                                "other"),
+                        List.of(
+                                "restore",
+                                backup,
+                                "--into",
+                                service.resolve("data"),
+                                "--cluster",
+                                "new",
+                                "--node",
+                                "n1"));
+        for (List<Object> command : commands) {
+            Result result = Tool.run(Stream.concat(command.stream(), Stream.of("--yes")).toArray());
+            assertThat(result.exit()).as(result.toString()).isZero();
+            if (!Files.exists(backup)) {
+                Tool.run("export", data, "--group", "other", "--to", backup);
+            }
+            assertThat(ownedByRoot())
+                    .as(command.toString())
+                    .isSubsetOf(key, link, backup, rescued)
+                    .contains(key);
+        }
+        assertThat(ownedByRoot()).doesNotContain(rescued);
+    }
+
+    private List<Path> ownedByRoot() throws IOException {
+        List<Path> found = new ArrayList<>();
+        try (Stream<Path> paths = Files.walk(root)) {
+            for (Path path : paths.toList()) {
+                if (Files.getAttribute(path, "unix:uid").equals(0)) {
+                    found.add(path);
+                }
+            }
+        }
+        return found;
     }
 
     @Test
