@@ -68,6 +68,9 @@ final class MessageDispatcher {
             state.repair().onFetch(from, request);
         } else if (message instanceof EntryCopy copy) {
             state.repair().onCopy(copy);
+        } else if ((message instanceof RequestPreVote || message instanceof RequestVote)
+                && state.abstainsFrom(from)) {
+            return;
         } else if (message instanceof RequestPreVote request) {
             if (state.votes().onRequestPreVote(from, request)) {
                 roles.current().onPreVoteGranted(from, request.last());

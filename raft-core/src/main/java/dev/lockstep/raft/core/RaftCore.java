@@ -268,6 +268,12 @@ public final class RaftCore {
                 state.env.closed(closed.peer());
             }
             roles.current().onNotListening(closed.peer());
+        } else if (event instanceof Event.DirectoryCleared cleared) {
+            if (cleared.host().equals(self().node())) {
+                state.mayBeReverted();
+            } else if (roles.current() instanceof Leader leader) {
+                leader.onDirectoryCleared(cleared.host());
+            }
         } else if (event instanceof Event.ClusterVoters cluster) {
             roles.current().onClusterVoters(cluster.voters());
         } else if (event instanceof Event.FindUnopened find) {

@@ -21,7 +21,9 @@ import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.Transport;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,6 +43,9 @@ final class TransportReceiver implements Transport.Receiver {
     private final FaultRecorder faults;
     private final MemoryBudget memory;
     private final RaftListener listener;
+
+    /** The accepted boot of each peer, on which the leaders' match indexes are based. */
+    private final Map<NodeId, HostIdentity> accepted = new ConcurrentHashMap<>();
 
     TransportReceiver(
             CoreLoops loops,
@@ -63,7 +68,29 @@ final class TransportReceiver implements Transport.Receiver {
 
     @Override
     public PeerBoots peerBoots() {
-        return store.peerBoots();
+        PeerBoots stored = store.peerBoots();
+        return (peer, callback) ->
+                stored.meet(
+                        peer,
+                        refusal -> {
+                            if (refusal == null) {
+                                accept(peer);
+                            }
+                            callback.accept(refusal);
+                        });
+    }
+
+    /** Runs before the connection is used, because a heartbeat with an old match halts the peer. */
+    private void accept(HostIdentity peer) {
+        HostIdentity before = accepted.put(peer.node(), peer.withoutPast());
+        if (before != null && peer.wasClearedSince(before)) {
+            LOG.warn(
+                    "The fault of {}'s directory was cleared; the entries that it lacks are sent again",
+                    peer.node());
+            loops.all()
+                    .forEach(
+                            each -> each.post(() -> each.replicas().directoryCleared(peer.node())));
+        }
     }
 
     @Override

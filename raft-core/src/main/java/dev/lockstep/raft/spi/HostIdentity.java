@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.NodeId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,13 @@ public record HostIdentity(
         List<Long> earlierNonces) {
     /** The number of previous boot nonces that a directory retains. */
     public static final int REMEMBERED = 16;
+
+    /**
+     * Far more than a directory ever has, so that the jump shows peers that a fault was cleared.
+     */
+    private static final long SKIPPED_BOOTS = 1_000_000;
+
+    private static final Pattern BOOT = Pattern.compile("boot (\\d{1,18})");
 
     public HostIdentity {
         earlierNonces = List.copyOf(earlierNonces);
@@ -57,6 +65,32 @@ public record HostIdentity(
                     earlierNonces.subList(0, Math.min(earlierNonces.size(), REMEMBERED - 1)));
         }
         return new HostIdentity(cluster, node, incarnation, boot + 1, nonce, earlier);
+    }
+
+    /**
+     * Returns the identity to store when an operator clears a fault of the whole directory. Its
+     * boot is far after this one and any that the fault names, so peers accept the directory and
+     * reject its other copies.
+     */
+    public HostIdentity afterClearing(Fault fault) {
+        long latest =
+                BOOT.matcher(fault.message())
+                        .results()
+                        .mapToLong(named -> Long.parseLong(named.group(1)))
+                        .reduce(boot, Math::max);
+        return new HostIdentity(cluster, node, incarnation, latest + SKIPPED_BOOTS, bootNonce);
+    }
+
+    /**
+     * Returns whether this is the first boot {@linkplain #afterClearing after clearing} a fault.
+     */
+    public boolean isFirstAfterClearing() {
+        return boot > SKIPPED_BOOTS && earlierNonces.size() == 1;
+    }
+
+    /** Returns whether a fault of this directory was cleared after a boot that was seen earlier. */
+    public boolean wasClearedSince(HostIdentity seen) {
+        return isOfSameDirectory(seen) && boot / SKIPPED_BOOTS > seen.boot / SKIPPED_BOOTS;
     }
 
     /** Returns this identity without its boot history, which is enough to recognize the boot. */

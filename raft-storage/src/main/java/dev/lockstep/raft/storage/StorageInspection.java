@@ -37,8 +37,6 @@ import org.jspecify.annotations.Nullable;
  * locks it and writes to it.
  */
 public final class StorageInspection {
-    private static final long SKIPPED_BOOTS = 1_000_000;
-
     private StorageInspection() {}
 
     /**
@@ -112,17 +110,9 @@ public final class StorageInspection {
     public static void clearFaults(Disk disk, @Nullable GroupId group) throws IOException {
         FaultFiles faults = faults(disk);
         IdentityFile.Stored stored = IdentityFile.load(disk);
-        if (stored != null && faults.ofDirectory() != null) {
-            HostIdentity last = stored.identity();
-            IdentityFile.write(
-                    disk,
-                    new HostIdentity(
-                            last.cluster(),
-                            last.node(),
-                            last.incarnation(),
-                            last.boot() + SKIPPED_BOOTS,
-                            last.bootNonce()),
-                    stored.split());
+        Fault ofDirectory = faults.ofDirectory();
+        if (stored != null && ofDirectory != null) {
+            IdentityFile.write(disk, stored.identity().afterClearing(ofDirectory), stored.split());
         }
         if (group == null) {
             faults.clearAll();

@@ -55,6 +55,12 @@ public sealed interface Event {
     record NotListening(NodeId peer) implements Event {}
 
     /**
+     * An operator has cleared the fault of a host's directory, which may lack entries that it
+     * acknowledged. The host may be this one.
+     */
+    record DirectoryCleared(NodeId host) implements Event {}
+
+    /**
      * Reports the voters of the groups that this host serves, to a replica that awaits bootstrap.
      *
      * @param voters sorted; empty if the host has no other group

@@ -32,7 +32,10 @@ public final class Progress {
 
     public final ReplicaId replica;
 
-    /** The follower has persisted the leader's log up to this index. Never decreases. */
+    /**
+     * The follower has persisted the leader's log up to this index. Only {@link #forgetMatch}
+     * lowers it.
+     */
     private long match;
 
     /** The match index at the last invariant check. */
@@ -452,6 +455,15 @@ public final class Progress {
         probeAgain();
         retransmission.reset();
         latency.reset();
+    }
+
+    /** Probes from an index as a new leader would, because the follower's log may have reverted. */
+    public void forgetMatch(long nextIndex) {
+        match = 0;
+        matchBefore = 0;
+        offers = 0;
+        fetching = 0;
+        probeFrom(nextIndex);
     }
 
     /** Probes again, because messages in flight may be lost. */

@@ -199,6 +199,10 @@ public final class Follower extends RoleState {
     }
 
     private void campaign() {
+        if (state.abstainsFrom(state.env.self())) {
+            forgetLeader();
+            return;
+        }
         if (state.corrupt.exist()) {
             forgetLeader(); // a silent leader cannot help with the repair
             return; // a leader could not replicate entries that it cannot read
@@ -252,6 +256,7 @@ public final class Follower extends RoleState {
             hear(from);
             state.health.readiness.leaderCommitted(append.commit(), state.log.lastIndex());
             state.health.fullDiskLag.committed(append.commit());
+            state.heardAppend(from, append.commit());
             appends.onAppendEntries(from, append);
         } else if (message instanceof Heartbeat heartbeat) {
             onHeartbeat(from, heartbeat);

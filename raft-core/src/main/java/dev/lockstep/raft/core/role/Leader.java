@@ -639,6 +639,16 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         }
     }
 
+    /** Stops counting what the host's replica has acknowledged, and finds out what it still has. */
+    public void onDirectoryCleared(NodeId host) {
+        for (Progress follower : followers) {
+            if (follower.replica.node().equals(host)) {
+                onActivity(null, false);
+                follower.forgetMatch(state.log.lastIndex() + 1);
+            }
+        }
+    }
+
     @Override
     public void onDurable() {
         advanceCommit();

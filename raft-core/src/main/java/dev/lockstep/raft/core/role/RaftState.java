@@ -23,6 +23,7 @@ import dev.lockstep.raft.core.snapshot.SnapshotInstaller;
 import dev.lockstep.raft.core.snapshot.SnapshotRole;
 import dev.lockstep.raft.core.snapshot.SnapshotSender;
 import dev.lockstep.raft.core.snapshot.SnapshotTaker;
+import dev.lockstep.raft.core.state.Abstention;
 import dev.lockstep.raft.core.state.BootstrapState;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.Health;
@@ -31,6 +32,7 @@ import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.RoleTransitions;
 import dev.lockstep.raft.core.state.TermState;
 import dev.lockstep.raft.model.RecoveredReplica;
+import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import org.jspecify.annotations.Nullable;
 
@@ -67,6 +69,7 @@ public final class RaftState {
     private @Nullable SnapshotFetcher snapshotFetcher;
     private @Nullable LogRepair repair;
     private @Nullable DivergenceGuard divergence;
+    private @Nullable Abstention abstention;
 
     RaftState(
             Environment env,
@@ -198,6 +201,22 @@ public final class RaftState {
         return snapshots.isIdle()
                 && snapshotTaker.isIdle()
                 && (snapshotFetcher == null || snapshotFetcher.isIdle());
+    }
+
+    /** Records that this replica's log may lack entries that it acknowledged. */
+    public void mayBeReverted() {
+        abstention = new Abstention();
+    }
+
+    void heardAppend(ReplicaId leader, long commitIndex) {
+        if (abstention != null) {
+            abstention.heard(leader, commitIndex);
+        }
+    }
+
+    /** Returns whether this replica must not support a candidate, which may be itself. */
+    public boolean abstainsFrom(ReplicaId candidate) {
+        return abstention != null && abstention.bars(candidate, commits.committed());
     }
 
     /**

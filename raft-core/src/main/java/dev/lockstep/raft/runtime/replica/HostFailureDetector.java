@@ -181,6 +181,10 @@ public final class HostFailureDetector {
         return links;
     }
 
+    HostIdentity identity() {
+        return identity;
+    }
+
     CoreLoop loop() {
         return loop;
     }

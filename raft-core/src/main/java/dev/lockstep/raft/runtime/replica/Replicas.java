@@ -11,6 +11,7 @@ import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.monitor.PeerDelays;
+import dev.lockstep.raft.spi.HostIdentity;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -66,6 +67,10 @@ public final class Replicas {
         loop.owners().put(replica.handle().group().key(), replica.handle().turn());
         if (space != LogRoom.ENOUGH) {
             replica.spaceChanged(space, diskFull);
+        }
+        HostIdentity self = loop.failureDetector().identity();
+        if (self.isFirstAfterClearing()) {
+            replica.step(new Event.DirectoryCleared(self.node()));
         }
         connections.forEach(
                 (peer, connected) -> {
@@ -131,6 +136,16 @@ public final class Replicas {
                 replica.handle()
                         .turn()
                         .add(() -> replica.quiescence().connectionChanged(peer, connected));
+            }
+        }
+    }
+
+    /** Reports that a peer may lack entries that it acknowledged. */
+    public void directoryCleared(NodeId peer) {
+        Event event = new Event.DirectoryCleared(peer);
+        for (Replica replica : byKey.values()) {
+            if (replica.core().role() == Role.LEADER) {
+                replica.handle().turn().add(() -> replica.step(event));
             }
         }
     }

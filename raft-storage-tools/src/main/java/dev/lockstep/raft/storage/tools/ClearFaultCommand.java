@@ -52,7 +52,10 @@ final class ClearFaultCommand {
         }
         if (StorageInspection.directoryFault(directory.view()) != null) {
             terminal.print(
-                    "Peers will accept this directory, and then reject every other copy of it.");
+                    "Peers will accept this directory, and then reject every other copy of it. If a"
+                            + " group has a leader, its replica here fetches the entries that it lacks, and"
+                            + " meanwhile votes only for that leader. A leader on release 0.3 or earlier"
+                            + " halts the replica again: move its leadership before you restart this node.");
         }
         terminal.confirm(yes);
         // The record comes first, so that no crash leaves a fault cleared without one.
