@@ -120,6 +120,11 @@
             <artifactId>raft-admin</artifactId>
             <scope>test</scope>
         </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-cli</artifactId>
+            <scope>test</scope>
+        </dependency>
     </dependencies>
 
     <build>

@@ -121,18 +121,55 @@ tests:
 
   - interval: 1m
     input_series:
-      - {series: 'lockstep_log_write_seconds_sum{node="n1"}', values: 0+1x20}
-      - {series: 'lockstep_log_write_seconds_count{node="n1"}', values: 0+100x20}
-      - {series: 'lockstep_log_write_seconds_sum{node="n2"}', values: 0+30x20}
-      - {series: 'lockstep_log_write_seconds_count{node="n2"}', values: 0+100x20}
+      - {series: 'lockstep_findings{node="n1", check="sync", severity="warning"}', values: 0x8 1x10 0}
+      - {series: 'lockstep_findings{node="n2", check="sync", severity="warning"}', values: 1x20}
     alert_rule_test:
       - alertname: LockstepDiskSlow
         eval_time: 19m
         exp_alerts:
-          - exp_labels: {severity: warning, node: n2}
+          - exp_labels: {severity: warning, node: n2, check: sync}
             exp_annotations:
-              summary: Log syncs on n2 average more than 100 ms
+              summary: Log syncs on n2 are slow for its election timeout
               description: Run lockstep drain for the node, and check its disk.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_findings{node="n1", check="disk", severity="warning"}', values: 0x20}
+      - {series: 'lockstep_findings{node="n2", check="disk", severity="warning"}', values: 0x9 1x10}
+    alert_rule_test:
+      - alertname: LockstepDiskSpaceLow
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n2, check: disk}
+            exp_annotations:
+              summary: A volume of n2 has little free space
+              description: Run lockstep doctor for the volume, and enlarge it or remove other files from it.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_findings{node="n1", check="faults", severity="not_checked"}', values: 1x20}
+      - {series: 'lockstep_findings{node="n2", check="faults", severity="critical"}', values: 1x20}
+    alert_rule_test:
+      - alertname: LockstepCriticalFinding
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: critical, node: n2, check: faults}
+            exp_annotations:
+              summary: The check faults of n2 has a critical finding
+              description: Run lockstep doctor for the finding and its remedy.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_findings{node="n1", check="versions", severity="warning"}', values: 0x20 1x20}
+      - {series: 'lockstep_findings{node="n2", check="zones", severity="warning"}', values: 1x40}
+    alert_rule_test:
+      - alertname: LockstepWarningFinding
+        eval_time: 39m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n2, check: zones}
+            exp_annotations:
+              summary: The check zones of n2 has a warning
+              description: Run lockstep doctor for the finding and its remedy.
 
   - interval: 1m
     input_series:
@@ -214,6 +251,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'lockstep_certificate_left_seconds{instance="n1"}', values: 86400x20}
+      - {series: 'lockstep_findings{instance="n1", check="certificates", severity="warning"}', values: 0x20}
+      - {series: 'lockstep_findings{instance="n2", check="certificates", severity="warning"}', values: 1x20}
+    alert_rule_test:
+      - alertname: LockstepCertificateExpiring
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n2}
+            exp_annotations:
+              summary: A certificate of n2 expires soon or is not valid
+              description: Run lockstep doctor for the port, and replace the files.
+
+  - interval: 1m
+    input_series:
       - {series: 'lockstep_certificate_left_seconds{instance="n1"}', values: 2592000x20}
       - {series: 'lockstep_certificate_left_seconds{instance="n2"}', values: 605400-60x20}
     alert_rule_test:
@@ -222,8 +273,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: n2}
             exp_annotations:
-              summary: The certificate of n2 expires within a week
-              description: Replace its files. No restart is needed.
+              summary: A certificate of n2 expires soon or is not valid
+              description: Run lockstep doctor for the port, and replace the files.
 
   - interval: 1m
     input_series:
@@ -298,6 +349,7 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'lockstep_leases_lost_total{node="n1", group="new"}', values: _x15 0x5}
       - {series: 'lockstep_leases_lost_total{node="n1"}', values: 1x20}
       - {series: 'lockstep_leases_lost_total{node="n2"}', values: _x15 1x5}
     alert_rule_test:

@@ -57,6 +57,14 @@ groups:
           summary: The disk of {{ $labels.node }} is full or has failed
           description: Free space or repair the disk. Do not restart a node whose disk is full.
 
+      - alert: LockstepDiskSpaceLow
+        expr: lockstep_findings{check="disk", severity="warning"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A volume of {{ $labels.node }} has little free space
+          description: Run lockstep doctor for the volume, and enlarge it or remove other files from it.
+
       - alert: LockstepGroupAtLogLimit
         expr: lockstep_groups_at_log_limit > 0
         for: 1m
@@ -66,11 +74,11 @@ groups:
           description: Run lockstep status for the group and the remedy.
 
       - alert: LockstepDiskSlow
-        expr: rate(lockstep_log_write_seconds_sum[5m]) / rate(lockstep_log_write_seconds_count[5m]) > 0.1
-        for: 5m
+        expr: lockstep_findings{check="sync", severity="warning"} > 0
+        for: 15m # one slow sync is reported for ten minutes
         labels: {severity: warning}
         annotations:
-          summary: Log syncs on {{ $labels.node }} average more than 100 ms
+          summary: Log syncs on {{ $labels.node }} are slow for its election timeout
           description: Run lockstep drain for the node, and check its disk.
 
       - alert: LockstepDiskStalled
@@ -127,12 +135,15 @@ groups:
           summary: The clock of {{ $labels.node }} is more than 5 s from log time
           description: Check time synchronization on this node and the leader.
 
+      # The second line is for nodes before 0.4, which have no findings.
       - alert: LockstepCertificateExpiring
-        expr: lockstep_certificate_left_seconds < 7 * 86400
+        expr: |
+          sum without (check, severity) (lockstep_findings{check="certificates", severity!="not_checked"}) > 0
+          or (lockstep_certificate_left_seconds < 7 * 86400 unless on (job, instance) lockstep_findings)
         labels: {severity: warning}
         annotations:
-          summary: The certificate of {{ $labels.instance }} expires within a week
-          description: Replace its files. No restart is needed.
+          summary: A certificate of {{ $labels.instance }} expires soon or is not valid
+          description: Run lockstep doctor for the port, and replace the files.
 
       # The age is infinite without a good set, and NaN without a schedule.
       - alert: LockstepBackupOverdue
@@ -151,11 +162,28 @@ groups:
           summary: Scheduled backups of {{ $labels.node }} fail
           description: GET /v1/backups gives the reason.
 
-      # These counters first appear with the value 1, which increase() alone would miss.
+      # These two cover the remaining findings. A critical one may also have an alert above.
+      - alert: LockstepCriticalFinding
+        expr: lockstep_findings{severity="critical", check!="certificates"} > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The check {{ $labels.check }} of {{ $labels.node }} has a critical finding
+          description: Run lockstep doctor for the finding and its remedy.
+
+      - alert: LockstepWarningFinding
+        expr: lockstep_findings{severity="warning", check!~"sync|disk|quota|certificates|backup"} > 0
+        for: 30m # longer than a rolling upgrade
+        labels: {severity: warning}
+        annotations:
+          summary: The check {{ $labels.check }} of {{ $labels.node }} has a warning
+          description: Run lockstep doctor for the finding and its remedy.
+
+      # These counters can first appear with the value 1, which increase() alone would miss.
       - alert: LockstepFault
         expr: |
           increase(lockstep_faults_total[10m]) > 0
-          or (lockstep_faults_total unless last_over_time(lockstep_faults_total[1h] offset 10m))
+          or (lockstep_faults_total > 0 unless last_over_time(lockstep_faults_total[1h] offset 10m))
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }} reported {{ $labels.code }}"
@@ -164,7 +192,7 @@ groups:
       - alert: LockstepPeerRefused
         expr: |
           increase(lockstep_peers_refused_total[10m]) > 0
-          or (lockstep_peers_refused_total unless last_over_time(lockstep_peers_refused_total[1h] offset 10m))
+          or (lockstep_peers_refused_total > 0 unless last_over_time(lockstep_peers_refused_total[1h] offset 10m))
         labels: {severity: warning}
         annotations:
           summary: A connection of {{ $labels.node }} was refused with {{ $labels.code }}
@@ -173,7 +201,7 @@ groups:
       - alert: LockstepLoopStalled
         expr: |
           increase(lockstep_loop_stalls_total[10m]) > 0
-          or (lockstep_loop_stalls_total unless last_over_time(lockstep_loop_stalls_total[1h] offset 10m))
+          or (lockstep_loop_stalls_total > 0 unless last_over_time(lockstep_loop_stalls_total[1h] offset 10m))
         labels: {severity: warning}
         annotations:
           summary: The {{ $labels.loop }} loop of {{ $labels.node }} stalled
@@ -182,7 +210,7 @@ groups:
       - alert: LockstepLeaseLost
         expr: |
           increase(lockstep_leases_lost_total[10m]) > 0
-          or (lockstep_leases_lost_total unless last_over_time(lockstep_leases_lost_total[1h] offset 10m))
+          or (lockstep_leases_lost_total > 0 unless last_over_time(lockstep_leases_lost_total[1h] offset 10m))
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }} lost a lease, with its locks and keys"

@@ -5,8 +5,6 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.RaftMetrics;
-import dev.lockstep.raft.transport.netty.NettyTransport;
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
@@ -15,8 +13,6 @@ import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.core.instrument.config.MeterFilterReply;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -52,16 +48,6 @@ final class NodeMetrics implements AutoCloseable {
         new JvmMemoryMetrics().bindTo(registry);
         new JvmThreadMetrics().bindTo(registry);
         new ProcessorMetrics().bindTo(registry);
-        if (host.transport() instanceof NettyTransport netty
-                && !netty.trustedAuthorities().isEmpty()) {
-            Gauge.builder(
-                            "lockstep.certificate.left.seconds",
-                            () ->
-                                    Duration.between(Instant.now(), netty.certificateExpiry())
-                                            .toSeconds())
-                    .description("Seconds until the first certificate in the node's chain expires")
-                    .register(registry);
-        }
     }
 
     String scrape() {

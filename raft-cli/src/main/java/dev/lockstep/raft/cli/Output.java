@@ -4,6 +4,7 @@ import static dev.lockstep.raft.model.LogText.escape;
 
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
+import com.google.gson.JsonObject;
 import dev.lockstep.raft.model.LogText;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -80,6 +81,16 @@ final class Output {
                             .disableHtmlEscaping()
                             .create();
             gson.toJson(value).lines().map(LogText::escape).forEach(out::println);
+        }
+    }
+
+    /** Prints a record with one more field, in JSON mode only. */
+    void json(Record value, String field, @Nullable Object more) {
+        if (json) {
+            Gson gson = new GsonBuilder().serializeNulls().create();
+            JsonObject object = gson.toJsonTree(value).getAsJsonObject();
+            object.add(field, gson.toJsonTree(more));
+            json(object);
         }
     }
 

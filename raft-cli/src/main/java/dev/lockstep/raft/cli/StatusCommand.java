@@ -3,6 +3,7 @@ package dev.lockstep.raft.cli;
 import dev.lockstep.raft.admin.api.ClusterInfo;
 import dev.lockstep.raft.admin.api.ClusterNode;
 import dev.lockstep.raft.admin.api.FaultInfo;
+import dev.lockstep.raft.admin.api.Finding;
 import dev.lockstep.raft.admin.api.GroupInfo;
 import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.MemoryInfo;
@@ -25,7 +26,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "status",
         description = {
-            "Shows the nodes and how many failures the cluster survives.",
+            "Shows the nodes, how many failures the cluster survives, and its findings.",
             "Exits with 1 unless every group has a quorum and every member is ready."
         })
 final class StatusCommand implements Callable<Integer> {
@@ -60,9 +61,10 @@ final class StatusCommand implements Callable<Integer> {
         Cluster cluster = connection.open();
         ClusterInfo status = poll(cluster);
         List<String> problems = problems(status);
-        output.json(status);
-        print(status);
-        if (!output.json && stopping == null) {
+        FindingsReport report = findings(cluster, status);
+        output.json(status, "findings", report == null ? null : report.findings());
+        print(status, report);
+        if (report == null && !output.json && stopping == null) {
             OptionSurvey options = OptionSurvey.of(cluster, status);
             options.notes().forEach(output::text);
             options.unknown()
@@ -83,6 +85,19 @@ final class StatusCommand implements Callable<Integer> {
             output.text(stopping + " is safe to stop.");
         }
         return Exit.OK.code;
+    }
+
+    /** Returns null if no node reports findings, so that only their faults can be shown. */
+    private @Nullable FindingsReport findings(Cluster cluster, ClusterInfo status) {
+        if (status.nodes().stream().noneMatch(FindingsReport::hasFindings)) {
+            return null;
+        }
+        try {
+            return new FindingsReport(FindingsReport.ask(cluster, status).findings());
+        } catch (CommandException e) {
+            output.warn("the checks could not run: " + CommandException.describe(e));
+            return null;
+        }
     }
 
     private ClusterInfo poll(Cluster cluster) {
@@ -161,11 +176,12 @@ final class StatusCommand implements Callable<Integer> {
                 : "not ready";
     }
 
-    private void print(ClusterInfo status) {
+    private void print(ClusterInfo status, @Nullable FindingsReport report) {
+        boolean critical = report != null && !report.having(Finding.CRITICAL).isEmpty();
         String health =
                 status.unavailableGroups() > 0
                         ? "unavailable"
-                        : healthProblems(status).isEmpty() ? "healthy" : "degraded";
+                        : healthProblems(status).isEmpty() && !critical ? "healthy" : "degraded";
         output.text(
                 "Cluster "
                         + status.cluster()
@@ -208,7 +224,16 @@ final class StatusCommand implements Callable<Integer> {
                                                 row(node, single)))
                         .toList());
         for (ClusterNode node : status.nodes()) {
-            notes(node).forEach(note -> output.text(node.node() + ": " + note));
+            NodeInfo info = node.info();
+            (report == null
+                            ? notes(node).stream()
+                            : quotaNotes(info == null ? null : info.memory()))
+                    .forEach(note -> output.text(node.node() + ": " + note));
+        }
+        if (report != null) {
+            output.text("");
+            report.print(output);
+            output.text("Findings: " + report.summary() + ".");
         }
     }
 

@@ -8,7 +8,6 @@ import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsOptions;
 import dev.lockstep.raft.transport.netty.platform.NettyThreadLocals;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
-import dev.lockstep.raft.transport.netty.tls.ClientPorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -299,7 +298,11 @@ public final class ClientServer implements AutoCloseable {
                 }
                 ClientPortTls keys = security.tls();
                 return new ClientServer(
-                        runtime, address, keys == null ? () -> {} : ClientPorts.add(host, keys));
+                        runtime,
+                        address,
+                        keys == null
+                                ? () -> {}
+                                : host.reportCertificates(() -> keys.certificates("client")));
             } catch (IOException | RuntimeException e) {
                 runtime.close();
                 throw e;

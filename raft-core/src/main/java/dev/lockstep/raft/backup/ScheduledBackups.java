@@ -64,6 +64,8 @@ public final class ScheduledBackups implements HostExtension {
         }
         BackupScheduler created = new BackupScheduler(host, policy, clock);
         scheduler = created;
+        String probe = "lockstep-backup-" + host.identity().node() + "-probe";
+        Runnable unusedRemoval = host.reportFindings(new BackupCheck(probe, this::status));
         thread = startDaemon("lockstep-backup-" + host.identity().node(), created::run);
     }
 

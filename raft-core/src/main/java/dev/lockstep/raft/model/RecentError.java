@@ -13,4 +13,9 @@ import org.jspecify.annotations.Nullable;
  * @param message what happened and what to do
  */
 public record RecentError(
-        long atMillis, int times, @Nullable GroupId group, String code, String message) {}
+        long atMillis, int times, @Nullable GroupId group, String code, String message) {
+    /** Returns the short remedy for a code. */
+    public static String remedyFor(String code) {
+        return Remedies.of(code);
+    }
+}

@@ -2,6 +2,7 @@ package dev.lockstep.raft.node;
 
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.LeaderBalance;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
@@ -13,6 +14,7 @@ import dev.lockstep.raft.runtime.ExtensionShutdown;
 import dev.lockstep.raft.runtime.GroupOptions;
 import dev.lockstep.raft.runtime.HostAttributes;
 import dev.lockstep.raft.runtime.HostGroups;
+import dev.lockstep.raft.runtime.HostInspector;
 import dev.lockstep.raft.runtime.HostRuntime;
 import dev.lockstep.raft.runtime.WitnessList;
 import dev.lockstep.raft.runtime.loop.JdkCaches;
@@ -26,6 +28,7 @@ import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.PeerResolver;
 import dev.lockstep.raft.spi.Peers;
+import dev.lockstep.raft.spi.PortCertificates;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.ResourceUse;
@@ -60,7 +63,6 @@ import org.jspecify.annotations.Nullable;
  * <p>This class is thread-safe.
  */
 public final class RaftHost implements AutoCloseable {
-    private static final long DEFAULT_MAX_UNAPPLIED = 10_000;
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(20);
 
     private final HostRuntime runtime;
@@ -223,9 +225,47 @@ public final class RaftHost implements AutoCloseable {
         return runtime.resources().add(report);
     }
 
+    /**
+     * Runs this host's health checks. The command line, the dashboard, Spring's Actuator and the
+     * metrics all show this list. Visits every group, and waits up to a second for each volume, so
+     * do not call it from a listener, a callback or a state machine.
+     *
+     * @return at least one finding for each of {@link HostFinding#CHECKS}, the worst first
+     */
+    public List<HostFinding> findings() {
+        return runtime.findings().collect();
+    }
+
+    /**
+     * Adds the findings of a service that runs on this host to {@link #findings()}.
+     *
+     * @param source is called on any thread, and must not block. If it throws, that is listed as a
+     *     check that could not run
+     * @return the action that removes the source
+     */
+    public Runnable reportFindings(Supplier<List<HostFinding>> source) {
+        return runtime.findings().addSource(source);
+    }
+
+    /** Returns the certificates of the transport and of each reported port that uses TLS. */
+    public List<PortCertificates> certificates() {
+        return runtime.findings().certificates();
+    }
+
+    /**
+     * Adds a TLS port of a service that runs on this host, so that {@link #findings()} and the
+     * metrics cover the expiry of its certificates.
+     *
+     * @param port is called on any thread, and must not block
+     * @return the action that removes the port
+     */
+    public Runnable reportCertificates(Supplier<PortCertificates> port) {
+        return runtime.findings().addPort(port);
+    }
+
     /** Checks liveness and readiness. Equivalent to {@link #health(long) health(10_000)}. */
     public HostHealth health() {
-        return health(DEFAULT_MAX_UNAPPLIED);
+        return health(HostInspector.MAX_UNAPPLIED);
     }
 
     /**
@@ -395,9 +435,13 @@ public final class RaftHost implements AutoCloseable {
         CompletableFuture<LeaderBalance> unused = call(() -> runtime.drain().set(false));
     }
 
-    /** Returns the space on the volumes of the storage; empty if it does not tell. May block. */
+    /**
+     * Returns the space on the volumes of the storage; empty if it does not tell.
+     *
+     * @throws IOException if a volume is missing, or does not respond within a second
+     */
     public List<LogStore.Volume> volumes() throws IOException {
-        return runtime.volumes();
+        return runtime.findings().volumes();
     }
 
     /** Returns the options in effect. Visits every group. */

@@ -6,6 +6,8 @@ import dev.lockstep.raft.model.LogRoom;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RecentError;
 import dev.lockstep.raft.runtime.apply.ApplyLoops;
+import dev.lockstep.raft.runtime.health.ReadinessCheck;
+import dev.lockstep.raft.runtime.health.SyncHistory;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.loop.HostFailure;
@@ -25,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 /** Reports a host's status and health. Thread-safe, and never waits for a loop. */
 public final class HostInspector {
     public static final String DRAINING = "this host is drained";
+
+    /** The most committed entries that a ready replica may have left to apply, by default. */
+    public static final long MAX_UNAPPLIED = 10_000;
 
     /** Limits the reasons reported, because thousands of groups may have the same one. */
     private static final int MAX_REASONS = 10;
@@ -104,6 +109,28 @@ public final class HostInspector {
         return writer.failure() != null;
     }
 
+    SyncHistory.@Nullable Summary syncs() {
+        return writer.syncs();
+    }
+
+    /** Returns the fault that has stopped the whole host, or null. */
+    @Nullable Fault hostFailure() {
+        HostFailure failure = failStop.failure();
+        return failure == null ? null : failure.fault();
+    }
+
+    boolean isClosing() {
+        return shutdown.get() != null;
+    }
+
+    boolean isDraining() {
+        return loops.first().isDraining();
+    }
+
+    List<LoopWatch.Stalled> stalledLoops() {
+        return watch.stalled();
+    }
+
     public List<RecentError> lastErrors() {
         return errors.list();
     }
@@ -147,7 +174,7 @@ public final class HostInspector {
                 notLive.add(stalled.toString());
             }
         }
-        if (loops.first().isDraining()) {
+        if (isDraining()) {
             notReady.add(DRAINING);
         }
         if (diskFailed()) {
@@ -173,6 +200,11 @@ public final class HostInspector {
         return new Health(notLive, notReady, pending.stream().sorted().toList());
     }
 
+    /** Returns why a group is not ready, or null if it is. */
+    static @Nullable String notReady(GroupHandle group) {
+        return notReady(group, MAX_UNAPPLIED);
+    }
+
     private static @Nullable String notReady(GroupHandle group, long maxUnapplied) {
         GroupView view = group.view();
         GroupView.RoleView roleView = view.roleView();
@@ -181,7 +213,7 @@ public final class HostInspector {
             return "has a fault: " + fault;
         }
         if (roleView.leader() == null) {
-            return "knows no leader";
+            return ReadinessCheck.NO_LEADER;
         }
         if (view.lagsForFullDisk()) {
             return "cannot serve reads: a full disk has left it without the latest entries";

@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.runtime.apply.ApplyLoops;
 import dev.lockstep.raft.runtime.apply.QueryLoops;
 import dev.lockstep.raft.runtime.apply.SessionMemory;
+import dev.lockstep.raft.runtime.health.Refusals;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.loop.ApplicationExecutor;
 import dev.lockstep.raft.runtime.loop.Callbacks;
@@ -94,6 +95,7 @@ public final class HostRuntime {
     private final HostDrain drain;
     private final LoopWatch watch;
     private final HostInspector inspector;
+    private final HostFindings findings;
     private final FailStop failStop = new FailStop();
     private final Watchdog watchdog = new Watchdog(failStop);
 
@@ -274,6 +276,7 @@ public final class HostRuntime {
                         attributes);
         Runnable unusedRemoval = resources.add(() -> MemoryReport.of(memory, open.values()));
         drain = new HostDrain(self.node(), hostLoops, open.values(), callbacks);
+        Refusals refusals = new Refusals(clock);
         transport.start(
                 store.identity(),
                 parts.peers(),
@@ -286,6 +289,7 @@ public final class HostRuntime {
                                 store,
                                 writer.faults(),
                                 memory,
+                                refusals,
                                 listener),
                         failStop));
         rollback.started(transport::close);
@@ -303,6 +307,7 @@ public final class HostRuntime {
                         failStop,
                         open.values(),
                         () -> shutdown);
+        findings = new HostFindings(store, transport, clock, inspector, optionChanger, refusals);
         Runnable report =
                 new FailureReporter(self.node(), failStop, groups, listener, this::groupsHalted);
         if (workers.canStall()) {
@@ -377,8 +382,8 @@ public final class HostRuntime {
         return optionChanger;
     }
 
-    public List<LogStore.Volume> volumes() throws IOException {
-        return store.volumes();
+    public HostFindings findings() {
+        return findings;
     }
 
     public HostDrain drain() {

@@ -8,6 +8,7 @@ import dev.lockstep.raft.message.RequestAttributes;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.health.Refusals;
 import dev.lockstep.raft.runtime.log.FaultRecorder;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
@@ -42,6 +43,7 @@ final class TransportReceiver implements Transport.Receiver {
     private final LogStore store;
     private final FaultRecorder faults;
     private final MemoryBudget memory;
+    private final Refusals refusals;
     private final RaftListener listener;
 
     /** The accepted boot of each peer, on which the leaders' match indexes are based. */
@@ -55,6 +57,7 @@ final class TransportReceiver implements Transport.Receiver {
             LogStore store,
             FaultRecorder faults,
             MemoryBudget memory,
+            Refusals refusals,
             RaftListener listener) {
         this.loops = loops;
         this.failureDetector = failureDetector;
@@ -63,6 +66,7 @@ final class TransportReceiver implements Transport.Receiver {
         this.store = store;
         this.faults = faults;
         this.memory = memory;
+        this.refusals = refusals;
         this.listener = listener;
     }
 
@@ -187,6 +191,7 @@ final class TransportReceiver implements Transport.Receiver {
     @Override
     public void connected(NodeId peer) {
         LOG.debug("Connected to {}", peer);
+        refusals.connected(peer);
         loops.first().post(() -> attributes.connected(peer));
         loops.all().forEach(each -> each.post(() -> each.replicas().connection(peer, true)));
         witnesses.connected(peer);
@@ -207,6 +212,7 @@ final class TransportReceiver implements Transport.Receiver {
 
     @Override
     public void refused(@Nullable NodeId peer, Fault fault) {
+        refusals.refused(peer, fault);
         Runnable report = () -> loops.first().post(() -> listener.peerRefused(peer, fault));
         if (store.identity().isRejectedBy(fault)) {
             // Other peers may not know better, and this one forgets after enough restarts.

@@ -3,6 +3,7 @@ package dev.lockstep.raft.spi;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import java.io.IOException;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +62,19 @@ public interface Transport extends AutoCloseable {
      */
     default long maxMessageBytes() {
         return Long.MAX_VALUE;
+    }
+
+    /**
+     * Returns the certificate that this host now presents, followed by its issuers, so that the
+     * host can warn of their expiry. Must be thread-safe. The default is empty.
+     */
+    default List<X509Certificate> certificateChain() {
+        return List.of();
+    }
+
+    /** Returns the CAs that now identify peers. Must be thread-safe. The default is empty. */
+    default List<X509Certificate> trustedAuthorities() {
+        return List.of();
     }
 
     /** Sends all queued messages. May be called by several threads at once. */

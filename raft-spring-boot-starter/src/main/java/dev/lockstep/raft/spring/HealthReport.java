@@ -1,6 +1,7 @@
 package dev.lockstep.raft.spring;
 
 import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.HostHealth;
 import dev.lockstep.raft.node.HostStatus;
@@ -33,7 +34,25 @@ record HealthReport(String status, Map<String, Object> details) {
         details.put("notLive", health.notLive());
         details.put("notReady", health.notReady());
         details.put("pending", health.pending());
+        details.put(
+                "findings",
+                host.findings().stream()
+                        .filter(each -> each.severity() != HostFinding.Severity.OK)
+                        .map(HealthReport::describe)
+                        .toList());
         return new HealthReport(health.isLive() && health.isReady() ? "UP" : "DOWN", details);
+    }
+
+    /** A map, so that the application's JSON settings for records do not matter. */
+    private static Map<String, String> describe(HostFinding finding) {
+        Map<String, String> fields = new LinkedHashMap<>();
+        fields.put("check", finding.check());
+        fields.put("severity", finding.severity().name());
+        Optional.ofNullable(finding.code()).ifPresent(code -> fields.put("code", code));
+        Optional.ofNullable(finding.group()).ifPresent(group -> fields.put("group", group));
+        fields.put("message", finding.message());
+        Optional.ofNullable(finding.remedy()).ifPresent(remedy -> fields.put("remedy", remedy));
+        return fields;
     }
 
     /** Any linearizable read proves that the client reaches a quorum. */

@@ -93,12 +93,6 @@ final class MemberConfiguration implements DisposableBean {
     }
 
     @Bean
-    @Nullable CertificateGauge lockstepCertificateGauge(
-            RaftHost host, ObjectProvider<MeterRegistry> registries) {
-        return CertificateGauge.register(host, registries.getIfUnique());
-    }
-
-    @Bean
     RaftGroups lockstepGroups(RaftHost host) {
         return name -> {
             RaftGroup group = host.group(name);

@@ -4,6 +4,7 @@ import dev.lockstep.examples.kv.command.ClientSettings;
 import dev.lockstep.examples.kv.notification.EventClasses;
 import dev.lockstep.examples.kv.protocol.Password;
 import dev.lockstep.raft.config.ConfigEntry;
+import dev.lockstep.raft.spi.PortCertificates;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -12,7 +13,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +52,8 @@ final class ClientOptions {
             paramLabel = "CLASSES",
             description = "The cluster's keyspace notifications, such as KEA (none).")
     private @Nullable String notifications;
+
+    private List<X509Certificate> chain = List.of();
 
     /** Validates the options and reads their files. */
     ClientSettings load(ServerConfig sources) throws IOException {
@@ -104,7 +109,7 @@ final class ClientOptions {
                     e);
         }
         try {
-            handshakeInMemory(context);
+            chain = handshakeInMemory(context);
         } catch (SSLException e) {
             throw new IOException(
                     "TLS for Redis clients failed a test handshake; check that "
@@ -118,8 +123,17 @@ final class ClientOptions {
         return context;
     }
 
-    /** Detects a key that does not match the certificate, which building the context does not. */
-    private static void handshakeInMemory(SslContext context) throws SSLException {
+    /** Returns the certificates that {@link #load} has read. They are not reloaded. */
+    PortCertificates certificates() {
+        return new PortCertificates("Redis", chain, List.of());
+    }
+
+    /**
+     * Detects a key that does not match the certificate, which building the context does not.
+     *
+     * @return the chain that the server presented
+     */
+    private static List<X509Certificate> handshakeInMemory(SslContext context) throws SSLException {
         SSLEngine server = context.newEngine(ByteBufAllocator.DEFAULT);
         SSLEngine client =
                 SslContextBuilder.forClient()
@@ -131,6 +145,9 @@ final class ClientOptions {
         do {
             sent = sendRecord(client, server) || sendRecord(server, client);
         } while (sent);
+        return Stream.of(client.getSession().getPeerCertificates())
+                .map(X509Certificate.class::cast)
+                .toList();
     }
 
     private static boolean sendRecord(SSLEngine from, SSLEngine to) throws SSLException {

@@ -212,6 +212,7 @@ public final class Server implements Callable<Integer> {
                             http,
                             maxMemoryBytes(),
                             clients.load(sources),
+                            started -> started.reportCertificates(clients::certificates),
                             ExitOnJvmError.withCode(CommandLine.ExitCode.SOFTWARE));
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);

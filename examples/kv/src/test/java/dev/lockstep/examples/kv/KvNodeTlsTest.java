@@ -93,7 +93,7 @@ class KvNodeTlsTest {
 
             // 30 days are 2.592 million seconds.
             assertThat(metrics(one))
-                    .containsPattern("\nlockstep_certificate_left_seconds 259\\d{4}\\.0");
+                    .containsPattern("\nlockstep_certificate_left_seconds\\S+ 259\\d{4}\\.0");
 
             assertThat(Thread.getAllStackTraces().keySet())
                     .filteredOn(thread -> !others.contains(thread))

@@ -1,9 +1,10 @@
 package dev.lockstep.raft.admin.api;
 
+import dev.lockstep.raft.model.HostFinding;
 import java.util.List;
 
 /**
- * The risks that one node finds in the cluster.
+ * The findings of all nodes, and of the comparison between them.
  *
  * @param cluster the cluster's name
  * @param node the node that responded
@@ -14,17 +15,5 @@ public record Diagnosis(String cluster, String node, List<Finding> findings) {
     public static final String PATH = "/v1/doctor";
 
     /** The names of the checks. Later releases may add more. */
-    public static final List<String> CHECKS =
-            List.of(
-                    "nodes",
-                    "sync",
-                    "clock",
-                    "disk",
-                    "descriptors",
-                    "permissions",
-                    "certificates",
-                    "versions",
-                    "options",
-                    "voters",
-                    "backup");
+    public static final List<String> CHECKS = HostFinding.CHECKS;
 }

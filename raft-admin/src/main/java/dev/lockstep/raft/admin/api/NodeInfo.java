@@ -1,5 +1,6 @@
 package dev.lockstep.raft.admin.api;
 
+import dev.lockstep.raft.model.HostFinding;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -12,8 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param boot the number of times that its directory has been started
  * @param live whether the liveness check passes
  * @param ready whether all of its groups are ready
- * @param problems why it is not live or not ready, and which groups have used their share of its
- *     log
+ * @param problems why it is not live or not ready
  * @param draining whether it is drained or being drained
  * @param disk {@code WRITABLE}, {@code AT_BOUND}, {@code FULL} or {@code FAILED}
  * @param groups the number of open groups
@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param pendingGroups up to 50 new groups that wait for other nodes to open them
  * @param version the version of its Lockstep library; absent if it runs a release that does not
  *     report one
+ * @param findings the results of its own checks, without the comparisons between nodes that a
+ *     {@link Diagnosis} adds; absent if it runs a release before 0.4
  */
 public record NodeInfo(
         String cluster,
@@ -50,10 +52,57 @@ public record NodeInfo(
         List<Election> elections,
         @Nullable MemoryInfo memory,
         List<String> pendingGroups,
-        @Nullable String version) {
+        @Nullable String version,
+        @Nullable List<HostFinding> findings) {
     /** Treats the list that an older node omits as empty. */
     public NodeInfo {
         pendingGroups = Objects.requireNonNullElse(pendingGroups, List.of());
+    }
+
+    /** Creates a report without findings. */
+    public NodeInfo(
+            String cluster,
+            String node,
+            long boot,
+            boolean live,
+            boolean ready,
+            List<String> problems,
+            boolean draining,
+            String disk,
+            int groups,
+            int leading,
+            int halted,
+            @Nullable GroupInfo onlyGroup,
+            List<String> connectedPeers,
+            Activity activity,
+            List<FaultInfo> faults,
+            List<TransferInfo> snapshotTransfers,
+            List<Election> elections,
+            @Nullable MemoryInfo memory,
+            List<String> pendingGroups,
+            @Nullable String version) {
+        this(
+                cluster,
+                node,
+                boot,
+                live,
+                ready,
+                problems,
+                draining,
+                disk,
+                groups,
+                leading,
+                halted,
+                onlyGroup,
+                connectedPeers,
+                activity,
+                faults,
+                snapshotTransfers,
+                elections,
+                memory,
+                pendingGroups,
+                version,
+                null);
     }
 
     /** Creates a report without a version. */

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.admin.doctor;
 
+import dev.lockstep.raft.model.HostFinding;
+import dev.lockstep.raft.runtime.health.Phrases;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -10,6 +12,7 @@ import java.util.stream.Collectors;
  * taken the whole round trip. The check warns only if every value within the bounds is too large.
  */
 final class ClockCheck {
+    private static final String NAME = "clock";
     private static final long MAX_DIFFERENCE_MILLIS = 1000;
 
     private record Offset(String node, long lowMillis, long highMillis) {
@@ -32,9 +35,11 @@ final class ClockCheck {
                             long low = sample.facts().sentMillis() - sample.answeredMillis();
                             long high = sample.facts().receivedMillis() - sample.askedMillis();
                             if (low > high + 2) { // more than rounding explains
-                                out.notChecked(
+                                out.add(
                                         node,
-                                        "a clock was stepped during the measurement; run the check again");
+                                        HostFinding.notChecked(
+                                                NAME,
+                                                "a clock was stepped during the measurement; run the check again"));
                             } else {
                                 offsets.add(
                                         new Offset(node, Math.min(low, high), Math.max(low, high)));
@@ -42,12 +47,14 @@ final class ClockCheck {
                         });
         if (offsets.size() < 2) {
             if (cluster.missing().isEmpty() && cluster.nodes().size() == 1) {
-                out.ok(null, "there is only one node");
+                out.add(null, HostFinding.ok(NAME, "there is only one node"));
             } else {
                 offsets.forEach(
                         only ->
-                                out.notChecked(
-                                        only.node(), "there is no other clock to compare with"));
+                                out.add(
+                                        only.node(),
+                                        HostFinding.notChecked(
+                                                NAME, "there is no other clock to compare with")));
             }
             return;
         }
@@ -62,25 +69,31 @@ final class ClockCheck {
             }
         }
         if (atLeast > MAX_DIFFERENCE_MILLIS) {
-            out.warn(
+            out.add(
                     null,
-                    "clocks differ by at least "
-                            + Findings.duration((double) atLeast)
-                            + ": "
-                            + describe(offsets),
-                    "Synchronize the clocks, for example with NTP. Writes and linearizable reads are safe, but timestamps, expiry after a full restart and certificate checks follow the wall clock.");
+                    HostFinding.warning(
+                            NAME,
+                            "clocks differ by at least "
+                                    + Phrases.duration((double) atLeast)
+                                    + ": "
+                                    + describe(offsets),
+                            "Synchronize the clocks, for example with NTP. Writes and linearizable reads are safe, but timestamps, expiry after a full restart and certificate checks follow the wall clock."));
             return;
         }
         for (Offset each : offsets) {
             if (atMost > MAX_DIFFERENCE_MILLIS) {
-                out.notChecked(
+                out.add(
                         each.node(),
-                        "responses were too slow to tell: clocks differ by at most "
-                                + Findings.duration((double) atMost));
+                        HostFinding.notChecked(
+                                NAME,
+                                "responses were too slow to tell: clocks differ by at most "
+                                        + Phrases.duration((double) atMost)));
             } else {
-                out.ok(
+                out.add(
                         each.node(),
-                        "clocks differ by at most " + Findings.duration((double) atMost));
+                        HostFinding.ok(
+                                NAME,
+                                "clocks differ by at most " + Phrases.duration((double) atMost)));
             }
         }
     }

@@ -1,36 +1,74 @@
 package dev.lockstep.raft.admin.doctor;
 
+import static dev.lockstep.raft.model.HostFinding.notChecked;
+import static dev.lockstep.raft.model.HostFinding.ok;
+import static dev.lockstep.raft.model.HostFinding.warning;
+
 import dev.lockstep.raft.admin.api.OptionDifference;
 import dev.lockstep.raft.admin.api.OptionsInfo;
+import dev.lockstep.raft.model.HostFinding;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Checks that the nodes respond and agree, and that groups have an odd number of voters. */
-final class ClusterChecks {
+/** The checks that no host can make alone: whether the nodes respond and agree. */
+public final class ClusterChecks {
+    /** The checks whose findings depend on a comparison. */
+    public static final List<String> NAMES = List.of("clock", "versions", "options", "backup");
+
     private static final int MAX_DIFFERENCES = 20;
 
     private ClusterChecks() {}
 
-    static void nodes(ClusterFacts cluster, Findings out) {
-        cluster.versions().keySet().forEach(node -> out.ok(node, "the admin endpoint responds"));
+    public static Findings run(ClusterFacts cluster) {
+        Findings out = new Findings();
+        nodes(cluster, out);
+        ClockCheck.run(cluster, out);
+        versions(cluster, out);
+        options(cluster, out);
+        backups(cluster, out);
+        cluster.missing()
+                .forEach(
+                        (node, reason) -> {
+                            out.add(node, notChecked("clock", reason));
+                            out.add(node, notChecked("options", reason));
+                        });
+        return out;
+    }
+
+    private static void nodes(ClusterFacts cluster, Findings out) {
+        cluster.versions()
+                .keySet()
+                .forEach(node -> out.add(node, ok("nodes", "the admin endpoint responds")));
+        String start =
+                "Start the node, or make its admin endpoint reachable from the other nodes. 'lockstep status' shows the effect on the quorum.";
         cluster.missing()
                 .forEach(
                         (node, reason) -> {
                             if (cluster.silent().contains(node)) {
-                                out.warn(
-                                        node,
-                                        reason,
-                                        "Start the node, or make its admin endpoint reachable from the other nodes. 'lockstep status' shows the effect on the quorum.");
+                                out.add(node, warning("nodes", reason, start));
                             } else if (!cluster.versions().containsKey(node)) {
-                                out.notChecked(node, reason);
+                                out.add(node, notChecked("nodes", reason));
                             }
                         });
+        String follow =
+                "Wait if the node is catching up. Otherwise follow the message and the node's other findings, and check its disk and network.";
+        cluster.unreliable().forEach((node, why) -> out.add(node, warning("nodes", why, follow)));
+        int unavailable = cluster.unavailableGroups();
+        if (unavailable > 0) {
+            out.add(
+                    null,
+                    HostFinding.critical(
+                            "ready",
+                            (unavailable == 1 ? "1 group has" : unavailable + " groups have")
+                                    + " no leader with a quorum",
+                            "Start or repair a majority of the voters."));
+        }
     }
 
-    static void versions(ClusterFacts cluster, Findings out) {
+    private static void versions(ClusterFacts cluster, Findings out) {
         Map<String, List<String>> byVersion = new TreeMap<>();
         cluster.versions()
                 .forEach(
@@ -39,30 +77,29 @@ final class ClusterChecks {
                                         .computeIfAbsent(version, unused -> new ArrayList<>())
                                         .add(node));
         if (byVersion.size() > 1) {
-            out.warn(
+            out.add(
                     null,
-                    "versions differ: "
-                            + byVersion.entrySet().stream()
-                                    .map(
-                                            each ->
-                                                    each.getKey()
-                                                            + " on "
-                                                            + String.join(", ", each.getValue()))
-                                    .collect(Collectors.joining("; ")),
-                    "Finish the rolling upgrade. Newer features may be unavailable until every node has them.");
+                    warning(
+                            "versions",
+                            byVersion.entrySet().stream()
+                                    .map(e -> e.getKey() + " on " + String.join(", ", e.getValue()))
+                                    .collect(Collectors.joining("; ", "versions differ: ", "")),
+                            "Finish the rolling upgrade. Newer features may be unavailable until every node has them."));
         } else {
-            cluster.versions().forEach((node, version) -> out.ok(node, "version " + version));
+            cluster.versions()
+                    .forEach(
+                            (node, version) -> out.add(node, ok("versions", "version " + version)));
         }
         cluster.missing()
                 .forEach(
                         (node, reason) -> {
                             if (!cluster.versions().containsKey(node)) {
-                                out.notChecked(node, reason);
+                                out.add(node, notChecked("versions", reason));
                             }
                         });
     }
 
-    static void options(ClusterFacts cluster, Findings out) {
+    private static void options(ClusterFacts cluster, Findings out) {
         List<OptionsInfo> all =
                 cluster.nodes().values().stream().map(sample -> sample.facts().options()).toList();
         List<OptionDifference> differences = OptionDifference.among(all);
@@ -70,60 +107,39 @@ final class ClusterChecks {
                 "Unless this is intended, give every node the same configuration. 'lockstep options set' changes many options without a restart.";
         differences.stream()
                 .limit(MAX_DIFFERENCES)
-                .forEach(each -> out.warn(null, each.describe(), remedy));
+                .forEach(each -> out.add(null, warning("options", each.describe(), remedy)));
         if (differences.size() > MAX_DIFFERENCES) {
-            out.warn(null, (differences.size() - MAX_DIFFERENCES) + " more options differ", remedy);
+            String more = (differences.size() - MAX_DIFFERENCES) + " more options differ";
+            out.add(null, warning("options", more, remedy));
         }
         for (OptionsInfo node : all) {
-            if (!node.changed().isEmpty()) {
-                out.warn(
+            if (all.size() == 1 && !cluster.missing().isEmpty()) {
+                out.add(
                         node.node(),
-                        "a restart discards the run-time value of "
-                                + Findings.some(node.changed().keySet().stream().sorted().toList()),
-                        "Put the value in the node's configuration too.");
-            } else if (all.size() == 1 && !cluster.missing().isEmpty()) {
-                out.notChecked(node.node(), "there are no other options to compare with");
+                        notChecked("options", "there are no other options to compare with"));
             } else if (differences.isEmpty()) {
-                out.ok(node.node(), "no option differs");
+                out.add(node.node(), ok("options", "no option differs"));
             }
         }
     }
 
-    static void voters(ClusterFacts cluster, Findings out) {
-        Map<Integer, List<String>> even = new TreeMap<>();
-        cluster.voters()
-                .forEach(
-                        (group, voters) -> {
-                            if (voters.size() % 2 == 0) {
-                                even.computeIfAbsent(voters.size(), unused -> new ArrayList<>())
-                                        .add(group);
-                            }
-                        });
-        even.forEach(
-                (size, groups) ->
-                        out.warn(
-                                null,
-                                (groups.size() == 1
-                                                ? "1 group has "
-                                                : groups.size() + " groups have ")
-                                        + size
-                                        + " voters, which tolerate no more failures than "
-                                        + (size - 1)
-                                        + ": "
-                                        + Findings.some(groups),
-                                size == 2
-                                        ? "Add a third voter or a witness with 'lockstep members add'."
-                                        : "Add a voter or a witness with 'lockstep members add', or remove one with 'lockstep members remove'."));
-        if (cluster.unknownGroups() > 0) {
-            out.notChecked(
+    /** Each host checks its own schedule. Hosts keep no record of manual backups. */
+    private static void backups(ClusterFacts cluster, Findings out) {
+        if (cluster.nodes().values().stream().anyMatch(each -> each.facts().backup().scheduled())) {
+            out.add(null, ok("backup", "a node schedules backups"));
+        } else if (cluster.missing().isEmpty()) {
+            out.add(
                     null,
-                    "groups that are closed, changing voters or without a responding member: "
-                            + cluster.unknownGroups());
-        } else if (cluster.voters().isEmpty()) {
-            out.notChecked(null, "no group is open");
-        }
-        if (even.isEmpty() && !cluster.voters().isEmpty()) {
-            out.ok(null, "groups with an odd number of voters: " + cluster.voters().size());
+                    warning(
+                            "backup",
+                            "no node schedules backups. Manual backups are not recorded, so a recent one may or may not exist",
+                            "Set backup.directory on a node. If you take backups in another way, check their age there and use 'doctor --skip backup'."));
+        } else {
+            out.add(
+                    null,
+                    notChecked(
+                            "backup",
+                            "no node that was checked schedules backups, but another may"));
         }
     }
 }

@@ -1,79 +1,67 @@
 package dev.lockstep.raft.admin.doctor;
 
+import dev.lockstep.raft.admin.api.Diagnosis;
 import dev.lockstep.raft.admin.api.Finding;
-import java.time.Duration;
+import dev.lockstep.raft.model.HostFinding;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the findings of one check, and merges those that are the same on several nodes. */
-final class Findings {
-    private final String check;
-    private final Map<Finding, List<String>> nodes = new LinkedHashMap<>();
+/** Collects the findings of a cluster, and merges those that are the same on several nodes. */
+public final class Findings {
+    private final Map<HostFinding, Set<String>> nodes = new LinkedHashMap<>();
 
-    Findings(String check) {
-        this.check = check;
-    }
-
-    void ok(@Nullable String node, String message) {
-        add(node, Finding.OK, message, null);
-    }
-
-    void warn(@Nullable String node, String message, String remedy) {
-        add(node, Finding.WARNING, message, remedy);
-    }
-
-    void notChecked(@Nullable String node, String reason) {
-        add(node, Finding.NOT_CHECKED, reason, null);
-    }
-
-    private void add(
-            @Nullable String node, String status, String message, @Nullable String remedy) {
-        List<String> same =
-                nodes.computeIfAbsent(
-                        new Finding(check, status, List.of(), message, remedy),
-                        unused -> new ArrayList<>());
-        if (node != null && !same.contains(node)) {
+    /** Adds a finding about a node, or about the whole cluster if the node is null. */
+    public void add(@Nullable String node, HostFinding finding) {
+        Set<String> same = nodes.computeIfAbsent(finding, unused -> new TreeSet<>());
+        if (node != null) {
             same.add(node);
         }
     }
 
-    List<Finding> toList() {
+    /** Returns the findings in the order of {@link Diagnosis#CHECKS}, and then the others. */
+    public List<Finding> toList() {
         List<Finding> all = new ArrayList<>();
         nodes.forEach(
                 (each, names) ->
                         all.add(
                                 new Finding(
-                                        check,
-                                        each.status(),
+                                        each.check(),
+                                        each.isAlarm() ? Finding.WARNING : each.severity().name(),
                                         List.copyOf(names),
                                         each.message(),
-                                        each.remedy())));
+                                        each.remedy(),
+                                        each.severity().name(),
+                                        each.code(),
+                                        each.group())));
+        all.sort(Comparator.comparingInt(Findings::position));
         return all;
     }
 
-    static String duration(double millis) {
-        if (millis < 10) {
-            return String.format(Locale.ROOT, "%.1f ms", millis);
-        } else if (millis < 10_000) {
-            return Math.round(millis) + " ms";
-        }
-        Duration whole = Duration.ofMillis((long) millis);
-        if (whole.toMinutes() < 2) {
-            return whole.toSeconds() + " s";
-        } else if (whole.toHours() < 2) {
-            return whole.toMinutes() + " min";
-        }
-        return whole.toDays() < 2 ? whole.toHours() + " h" : whole.toDays() + " days";
+    private static int position(Finding finding) {
+        int index = Diagnosis.CHECKS.indexOf(finding.check());
+        return index < 0 ? Integer.MAX_VALUE : index;
     }
 
-    /** Lists the first few items, because there may be thousands. */
-    static String some(List<String> items) {
-        return items.size() <= 3
-                ? String.join(", ", items)
-                : String.join(", ", items.subList(0, 3)) + " and " + (items.size() - 3) + " more";
+    /** Returns the findings for a host's own list, with the nodes in their messages. */
+    public List<HostFinding> toHostFindings() {
+        List<HostFinding> all = new ArrayList<>();
+        nodes.forEach(
+                (each, names) ->
+                        all.add(
+                                new HostFinding(
+                                        each.check(),
+                                        each.severity(),
+                                        each.code(),
+                                        each.group(),
+                                        (names.isEmpty() ? "" : String.join(", ", names) + ": ")
+                                                + each.message(),
+                                        each.remedy())));
+        return all;
     }
 }

@@ -1,4 +1,4 @@
-/** The checks of {@code lockstep doctor}, as pure functions of the facts that nodes report. */
+/** Compares the nodes, and merges their findings into one list for the cluster. */
 @NullMarked
 package dev.lockstep.raft.admin.doctor;
 

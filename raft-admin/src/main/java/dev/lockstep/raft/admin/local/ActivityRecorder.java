@@ -2,7 +2,6 @@ package dev.lockstep.raft.admin.local;
 
 import dev.lockstep.raft.admin.api.Activity;
 import dev.lockstep.raft.admin.api.Election;
-import dev.lockstep.raft.admin.doctor.NodeFacts;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Role;
@@ -26,8 +25,8 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records a host's recent load, syncs and elections. Thread-safe; measurements of groups take a
- * lock once a second.
+ * Records a host's recent load and elections. Thread-safe; measurements of groups take a lock once
+ * a second.
  */
 public final class ActivityRecorder implements RaftListener, RaftMetrics {
     private static final int MAX_ELECTIONS = 50;
@@ -39,7 +38,6 @@ public final class ActivityRecorder implements RaftListener, RaftMetrics {
     private final Set<GroupId> led = ConcurrentHashMap.newKeySet();
     private final Map<GroupId, Election> leaders = new HashMap<>();
     private final Deque<Election> elections = new ArrayDeque<>();
-    private final SyncHistory syncs = new SyncHistory();
     private volatile Second current = new Second(Long.MIN_VALUE);
     private Second previous = current;
 
@@ -121,15 +119,6 @@ public final class ActivityRecorder implements RaftListener, RaftMetrics {
         if (slot < LATENCY_SAMPLES) {
             second.latencyNanos.set(slot, nanos);
         }
-    }
-
-    @Override
-    public void logWritten(long waitNanos, long nanos, int writes, long bytes) {
-        syncs.record(clock.nanoTime(), nanos);
-    }
-
-    NodeFacts.@Nullable Syncs syncs() {
-        return syncs.summary(clock.nanoTime());
     }
 
     synchronized List<Election> elections() {

@@ -138,7 +138,7 @@ public final class Descriptions {
                 fault.code().name(),
                 group,
                 fault.message(),
-                Remedies.of(fault.code()),
+                RecentError.remedyFor(fault.code().name()),
                 true,
                 Clock.SYSTEM.wallMillis(),
                 groups);
@@ -169,7 +169,7 @@ public final class Descriptions {
                 error.code(),
                 group == null ? null : group.name(),
                 error.message(),
-                Remedies.of(error.code()),
+                RecentError.remedyFor(error.code()),
                 false,
                 error.atMillis(),
                 error.times());

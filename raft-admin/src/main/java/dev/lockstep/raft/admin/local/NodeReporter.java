@@ -6,9 +6,9 @@ import dev.lockstep.raft.admin.api.NodeInfo;
 import dev.lockstep.raft.admin.api.TransferInfo;
 import dev.lockstep.raft.admin.cluster.NodeReport;
 import dev.lockstep.raft.admin.cluster.ReplicaState;
-import dev.lockstep.raft.admin.doctor.LogLimit;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerProgress;
 import dev.lockstep.raft.model.RecentError;
@@ -37,6 +37,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Builds this node's report. It sends no Raft message, so quiescent groups stay quiescent. */
@@ -49,11 +50,17 @@ public final class NodeReporter {
 
     private final RaftHost host;
     private final ActivityRecorder recorder;
+    private final Supplier<List<HostFinding>> findings;
     private final Executor executor;
 
-    public NodeReporter(RaftHost host, ActivityRecorder recorder, Executor executor) {
+    public NodeReporter(
+            RaftHost host,
+            ActivityRecorder recorder,
+            Supplier<List<HostFinding>> findings,
+            Executor executor) {
         this.host = host;
         this.recorder = recorder;
+        this.findings = findings;
         this.executor = executor;
     }
 
@@ -213,7 +220,7 @@ public final class NodeReporter {
                 identity.boot(),
                 health.isLive(),
                 health.isReady(),
-                problems(status, health),
+                problems(health),
                 host.isDraining(),
                 status.disk().name(),
                 status.groups(),
@@ -227,17 +234,14 @@ public final class NodeReporter {
                 recorder.elections(),
                 Descriptions.memory(status.memory()),
                 health.pending().stream().limit(MAX_LISTED).toList(),
-                RaftHost.libraryVersion());
+                RaftHost.libraryVersion(),
+                findings.get());
     }
 
-    private static List<String> problems(HostStatus status, HostHealth health) {
-        List<String> problems = new ArrayList<>(health.notLive());
-        if (!status.groupsAtLogLimit().isEmpty()) {
-            problems.add(
-                    LogLimit.problem(status.groupsAtLogLimit()) + ". Remedy: " + LogLimit.REMEDY);
-        }
-        problems.addAll(health.notReady());
-        return problems.stream().distinct().toList();
+    private static List<String> problems(HostHealth health) {
+        return Stream.concat(health.notLive().stream(), health.notReady().stream())
+                .distinct()
+                .toList();
     }
 
     /** Lists each active code once, because thousands of groups may have the same fault. */

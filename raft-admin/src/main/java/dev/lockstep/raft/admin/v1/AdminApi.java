@@ -25,6 +25,7 @@ import dev.lockstep.raft.admin.cluster.ClusterSurvey;
 import dev.lockstep.raft.admin.cluster.NodeReport;
 import dev.lockstep.raft.admin.cluster.PeerClient;
 import dev.lockstep.raft.admin.cluster.SharedCall;
+import dev.lockstep.raft.admin.doctor.Comparisons;
 import dev.lockstep.raft.admin.doctor.NodeFacts;
 import dev.lockstep.raft.admin.local.ActivityRecorder;
 import dev.lockstep.raft.admin.local.BackupReporter;
@@ -38,6 +39,7 @@ import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -100,7 +102,8 @@ public final class AdminApi implements AutoCloseable {
     private final PeerClient peers;
     private final SharedCall<NodeReport> reports;
     private final ClusterSurvey survey;
-    private final FactsCollector facts;
+    private final Comparisons comparisons = new Comparisons(this::diagnose, System::nanoTime);
+    private final List<Runnable> registrations = new ArrayList<>();
     private final SharedCall<Diagnosis> diagnoses;
     private final GroupQueries queries;
     private final GroupOperations operations;
@@ -126,13 +129,25 @@ public final class AdminApi implements AutoCloseable {
         peers =
                 new PeerClient(
                         tls == null ? SSLContext::getDefault : tls::trustOnlyContext, executor);
-        reports = new SharedCall<>(new NodeReporter(host, recorder, executor)::report, executor);
+        NodeReporter reporter =
+                new NodeReporter(
+                        host, recorder, () -> comparisons.without(host::findings), executor);
+        reports = new SharedCall<>(reporter::report, executor);
         survey = new ClusterSurvey(host, reports::get, peers, executor);
-        facts = new FactsCollector(host, recorder, tls, executor);
-        diagnoses = new SharedCall<>(new Doctor(survey, facts, executor)::diagnose, executor);
+        Doctor doctor =
+                new Doctor(survey, () -> FactsCollector.collect(host), comparisons, executor);
+        diagnoses = new SharedCall<>(doctor::diagnose, executor);
         queries = new GroupQueries(host, survey);
         operations = new GroupOperations(host, survey);
         coordination = new CoordinationApi(host, operations, executor);
+        registrations.add(host.reportFindings(comparisons));
+        if (tls != null) {
+            registrations.add(host.reportCertificates(() -> tls.certificates("admin")));
+        }
+    }
+
+    private CompletableFuture<Diagnosis> diagnose() {
+        return diagnoses.get();
     }
 
     /** Serves a GET. Failures are replies too. */
@@ -153,8 +168,9 @@ public final class AdminApi implements AutoCloseable {
                         case GroupQueries.PAGE_PATH -> queries.page(query);
                         case GroupQueries.DETAIL_PATH ->
                                 queries.detail(query.apply("name"), addressee != null);
-                        case NodeFacts.PATH -> facts.collect();
-                        case Diagnosis.PATH -> diagnoses.get();
+                        case NodeFacts.PATH ->
+                                CompletableFuture.completedFuture(FactsCollector.collect(host));
+                        case Diagnosis.PATH -> diagnose();
                         case NodeReport.PATH -> reports.get();
                         case "/v1/coordination" ->
                                 CompletableFuture.completedFuture(coordination.groups());
@@ -296,8 +312,8 @@ public final class AdminApi implements AutoCloseable {
     @Override
     public void close() {
         stop();
+        registrations.forEach(Runnable::run);
         peers.close();
-        facts.close();
         executor.shutdown();
     }
 }

@@ -3,49 +3,97 @@ package dev.lockstep.raft.admin.v1;
 import dev.lockstep.raft.admin.api.ClusterInfo;
 import dev.lockstep.raft.admin.api.ClusterNode;
 import dev.lockstep.raft.admin.api.Diagnosis;
-import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.NodeInfo;
 import dev.lockstep.raft.admin.cluster.ClusterSurvey;
-import dev.lockstep.raft.admin.cluster.NodeReport;
 import dev.lockstep.raft.admin.cluster.PeerClient;
-import dev.lockstep.raft.admin.cluster.ReplicaState;
-import dev.lockstep.raft.admin.doctor.Checks;
+import dev.lockstep.raft.admin.doctor.ClusterChecks;
 import dev.lockstep.raft.admin.doctor.ClusterFacts;
+import dev.lockstep.raft.admin.doctor.Comparisons;
+import dev.lockstep.raft.admin.doctor.Findings;
 import dev.lockstep.raft.admin.doctor.NodeFacts;
-import dev.lockstep.raft.admin.local.FactsCollector;
+import dev.lockstep.raft.admin.doctor.NodeFindings;
+import dev.lockstep.raft.model.HostFinding;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
-/** Gathers the facts of all nodes and runs the checks on them. */
+/** Compares the nodes, and merges the result with each node's own findings. */
 final class Doctor {
     private final ClusterSurvey survey;
-    private final FactsCollector local;
+    private final Supplier<NodeFacts> local;
+    private final Comparisons comparisons;
     private final Executor executor;
 
-    Doctor(ClusterSurvey survey, FactsCollector local, Executor executor) {
+    Doctor(
+            ClusterSurvey survey,
+            Supplier<NodeFacts> local,
+            Comparisons comparisons,
+            Executor executor) {
         this.survey = survey;
         this.local = local;
+        this.comparisons = comparisons;
         this.executor = executor;
     }
 
     CompletableFuture<Diagnosis> diagnose() {
-        return survey.current().thenCompose(this::diagnose);
+        return survey.cluster().thenComposeAsync(this::diagnose, executor);
     }
 
-    private CompletableFuture<Diagnosis> diagnose(ClusterSurvey.Survey found) {
-        ClusterInfo cluster = found.info();
+    private CompletableFuture<Diagnosis> diagnose(ClusterInfo cluster) {
+        Map<String, CompletableFuture<List<HostFinding>>> own = new TreeMap<>();
+        for (ClusterNode node : cluster.nodes()) {
+            NodeInfo info = node.info();
+            if (info != null) {
+                own.put(node.node(), findings(info));
+            }
+        }
+        return facts(cluster)
+                .thenCombineAsync(
+                        CompletableFuture.allOf(own.values().toArray(CompletableFuture<?>[]::new)),
+                        (facts, unused) -> {
+                            Findings all = ClusterChecks.run(facts);
+                            comparisons.update(all.toHostFindings());
+                            own.forEach((node, list) -> addAll(all, node, list.join()));
+                            facts.missing()
+                                    .forEach(
+                                            (node, why) -> {
+                                                if (!own.containsKey(node)) {
+                                                    addAll(all, node, NodeFindings.unknown(why));
+                                                }
+                                            });
+                            return new Diagnosis(cluster.cluster(), cluster.node(), all.toList());
+                        },
+                        executor);
+    }
+
+    private static void addAll(Findings all, String node, List<HostFinding> findings) {
+        findings.forEach(each -> all.add(node, each));
+    }
+
+    private CompletableFuture<List<HostFinding>> findings(NodeInfo info) {
+        if (info.findings() != null) {
+            return CompletableFuture.completedFuture(info.findings());
+        } else if (info.version() == null) { // from before the doctor
+            return CompletableFuture.completedFuture(NodeFindings.ofOlder(info, null));
+        }
+        return survey.ask(info.node(), Diagnosis.PATH, "", Diagnosis.class)
+                .handle((diagnosis, failure) -> NodeFindings.ofOlder(info, diagnosis));
+    }
+
+    private CompletableFuture<ClusterFacts> facts(ClusterInfo cluster) {
         Map<String, ClusterFacts.Sample> samples = new ConcurrentHashMap<>();
         Map<String, String> missing = new ConcurrentHashMap<>();
         Map<String, String> versions = new HashMap<>();
+        Map<String, String> unreliable = new HashMap<>();
         Set<String> silent = new TreeSet<>(cluster.unaskedNodes());
         List<CompletableFuture<?>> calls = new ArrayList<>();
         for (ClusterNode node : cluster.nodes()) {
@@ -56,11 +104,15 @@ final class Doctor {
                         name,
                         "it cannot be asked: "
                                 + Objects.requireNonNullElse(node.error(), "it is down"));
-            } else if (info.version() == null) {
-                versions.put(name, ClusterFacts.OLDER);
-                missing.put(name, "it runs an older release, which does not report this");
+                continue;
+            }
+            if (node.error() != null) {
+                unreliable.put(name, node.error());
+            }
+            versions.put(name, Objects.requireNonNullElse(info.version(), ClusterFacts.OLDER));
+            if (info.version() == null) {
+                missing.put(name, ClusterFacts.OLDER_REASON);
             } else {
-                versions.put(name, info.version());
                 calls.add(
                         sample(name, name.equals(cluster.node()))
                                 .handle(
@@ -76,27 +128,20 @@ final class Doctor {
         }
         silent.forEach(name -> missing.putIfAbsent(name, "it cannot be asked"));
         return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
-                .thenApplyAsync(
-                        unused -> {
-                            Map<String, List<String>> voters = voters(found.reports().values());
-                            int unknown =
-                                    Math.max(0, cluster.groups() - voters.size())
-                                            + cluster.closedGroups()
-                                            + cluster.unreportedGroups().size();
-                            return new Diagnosis(
-                                    cluster.cluster(),
-                                    cluster.node(),
-                                    Checks.run(
-                                            new ClusterFacts(
-                                                    samples, missing, silent, versions, voters,
-                                                    unknown)));
-                        },
-                        executor);
+                .thenApply(
+                        unused ->
+                                new ClusterFacts(
+                                        samples,
+                                        missing,
+                                        silent,
+                                        versions,
+                                        unreliable,
+                                        cluster.unavailableGroups()));
     }
 
     private CompletableFuture<ClusterFacts.Sample> sample(String node, boolean self) {
         if (self) {
-            return local.collect()
+            return CompletableFuture.supplyAsync(local, executor)
                     .thenApply(
                             facts ->
                                     new ClusterFacts.Sample(
@@ -108,33 +153,5 @@ final class Doctor {
                         facts ->
                                 new ClusterFacts.Sample(
                                         facts, askedMillis, System.currentTimeMillis()));
-    }
-
-    /** Believes the replica with the highest term, and among those the leader. */
-    private static Map<String, List<String>> voters(Collection<NodeReport> reports) {
-        Map<String, Long> ranks = new HashMap<>();
-        Map<String, Members> latest = new HashMap<>();
-        for (NodeReport report : reports) {
-            for (NodeReport.Replicas replicas : report.replicas()) {
-                ReplicaState state = replicas.state();
-                Members members = state.members();
-                long rank =
-                        2 * state.term() + (report.info().node().equals(state.leader()) ? 1 : 0);
-                for (String group : replicas.groups()) {
-                    if (members != null && rank > ranks.getOrDefault(group, -1L)) {
-                        ranks.put(group, rank);
-                        latest.put(group, members);
-                    }
-                }
-            }
-        }
-        Map<String, List<String>> voters = new HashMap<>();
-        latest.forEach(
-                (group, members) -> {
-                    if (members.outgoing().isEmpty() && !members.voters().isEmpty()) {
-                        voters.put(group, members.voters());
-                    }
-                });
-        return voters;
     }
 }

@@ -3,7 +3,6 @@ package dev.lockstep.raft.admin.local;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.model.Configuration;
-import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerProgress;
@@ -16,24 +15,11 @@ import dev.lockstep.raft.node.GroupStatus;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class DescriptionsTest {
     private static final ReplicaId A = new ReplicaId(NodeId.of("a"), new UUID(0, 1));
     private static final ReplicaId B = new ReplicaId(NodeId.of("b"), new UUID(0, 2));
-
-    @Test
-    void everyCodeHasItsOwnRemedy() {
-        assertThat(
-                        Stream.concat(
-                                        Stream.of(Fault.Code.values()).map(Fault.Code::name),
-                                        Stream.of(
-                                                "SNAPSHOT_FAILED", "STATES_DIFFER", "LOOP_STALLED"))
-                                .map(Remedies::of))
-                .doesNotHaveDuplicates()
-                .doesNotContain(Remedies.GENERAL);
-    }
 
     @Test
     void peerIsCaughtUpOnlyIfItsLagIsKnownToBeShort() {

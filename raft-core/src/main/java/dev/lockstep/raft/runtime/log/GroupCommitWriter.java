@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.model.WrittenLog;
+import dev.lockstep.raft.runtime.health.SyncHistory;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
@@ -51,6 +52,7 @@ public final class GroupCommitWriter {
     private final RaftMetrics metrics;
     private final Supplier<FlightRecorder.Span> spans;
     private final FaultRecorder faults;
+    private final SyncHistory syncs = new SyncHistory();
     private final ConcurrentLinkedQueue<Job> queue = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean scheduled = new AtomicBoolean();
 
@@ -245,6 +247,11 @@ public final class GroupCommitWriter {
         return Math.max(age, inFlight == 0 ? 0 : now - oldestInFlightNanos);
     }
 
+    /** Returns the durations of the latest syncs, or null before the first. Thread-safe. */
+    public SyncHistory.@Nullable Summary syncs() {
+        return syncs.summary(clock.nanoTime());
+    }
+
     /** Returns the fault that stopped the writer, or null. Thread-safe. */
     public @Nullable Fault failure() {
         return failure;
@@ -330,7 +337,7 @@ public final class GroupCommitWriter {
             if (pollsSpace) {
                 store.lookForRoom();
             }
-            long startNanos = metrics == RaftMetrics.NONE ? 0 : clock.nanoTime();
+            long startNanos = clock.nanoTime();
             FlightRecorder.Span span = spans.get();
             if (!isAhead) {
                 appendWaiting();
@@ -431,7 +438,12 @@ public final class GroupCommitWriter {
     }
 
     private void measure(long startNanos) {
-        if (metrics == RaftMetrics.NONE || syncing == 0) {
+        if (syncing == 0) {
+            return;
+        }
+        long endNanos = clock.nanoTime();
+        syncs.record(endNanos, endNanos - startNanos);
+        if (metrics == RaftMetrics.NONE) {
             return;
         }
         long bytes = 0;
@@ -439,7 +451,7 @@ public final class GroupCommitWriter {
             bytes += bytes(job);
         }
         long waited = Math.max(0, startNanos - unsynced.get(0).queuedNanos());
-        metrics.logWritten(waited, clock.nanoTime() - startNanos, syncing, bytes);
+        metrics.logWritten(waited, endNanos - startNanos, syncing, bytes);
     }
 
     private void reportWritten(@Nullable DiskFullException full) {

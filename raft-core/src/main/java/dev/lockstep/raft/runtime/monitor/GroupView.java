@@ -39,6 +39,10 @@ public final class GroupView {
     private volatile long snapshotIndex;
     private volatile @Nullable String noLeaderCause;
     private volatile @Nullable LogClock logClock;
+    private volatile @Nullable FailedSnapshot failedSnapshot;
+    private volatile @Nullable String stateDifference;
+
+    private record FailedSnapshot(long index, String message) {}
 
     /** A consistent view of the role, term, leader and fault. */
     public record RoleView(
@@ -134,6 +138,25 @@ public final class GroupView {
         return snapshotIndex;
     }
 
+    /** Returns why a snapshot failed, unless one has succeeded since. */
+    public @Nullable String snapshotFailure() {
+        FailedSnapshot failed = failedSnapshot;
+        return failed == null || failed.index() <= snapshotIndex ? null : failed.message();
+    }
+
+    public void snapshotFailed(long index, String message) {
+        failedSnapshot = new FailedSnapshot(index, message);
+    }
+
+    /** Returns how the replicas' states differed, unless the members have changed since. */
+    public @Nullable String stateDifference() {
+        return stateDifference;
+    }
+
+    void statesDiffer(String message) {
+        stateDifference = message;
+    }
+
     public void diskFull(@Nullable Fault now) {
         diskFull = now;
         lastFault = now == null ? lastFault : now;
@@ -225,6 +248,7 @@ public final class GroupView {
 
     public void configurationChanged(Configuration next) {
         configuration = next;
+        stateDifference = null; // the replica that differed may be gone
     }
 
     public void warned(@Nullable Fault fault) {

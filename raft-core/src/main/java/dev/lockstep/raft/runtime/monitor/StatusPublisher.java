@@ -107,6 +107,7 @@ public final class StatusPublisher {
                 group,
                 index,
                 evidence);
+        view.statesDiffer("replicas differ at index " + index + ": " + evidence);
         listener.statesDiffer(group, index, evidence);
     }
 

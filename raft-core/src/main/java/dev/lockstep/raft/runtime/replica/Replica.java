@@ -134,6 +134,7 @@ public final class Replica {
                         group,
                         snapshotOwner,
                         handle.log(),
+                        handle.view(),
                         applier,
                         store.snapshots(),
                         loop.shared().snapshots(),

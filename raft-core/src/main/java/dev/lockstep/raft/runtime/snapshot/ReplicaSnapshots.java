@@ -21,6 +21,7 @@ import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
+import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.SnapshotStore;
@@ -41,6 +42,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private final GroupId group;
     private final SnapshotOwner replica;
     private final GroupLogger log;
+    private final GroupView view;
     private final Applier applier;
     private final StateSnapshots applied;
     private final SnapshotStore store;
@@ -68,6 +70,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
             GroupId group,
             SnapshotOwner replica,
             GroupLogger log,
+            GroupView view,
             Applier applier,
             SnapshotStore store,
             SnapshotMemory memory,
@@ -79,6 +82,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         this.group = group;
         this.replica = replica;
         this.log = log;
+        this.view = view;
         this.applier = applier;
         this.applied = applier.newSnapshots();
         this.store = store;
@@ -382,6 +386,8 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
                                 + ": "
                                 + Throwables.text(cause));
         end.initCause(cause);
+        view.snapshotFailed(
+                meta.position().index(), "no snapshot could be taken: " + Throwables.text(cause));
         helpers().waiters.failAll(end);
         helpers().backups.failAll(end);
         listener.snapshotFailed(group, meta.position(), cause);

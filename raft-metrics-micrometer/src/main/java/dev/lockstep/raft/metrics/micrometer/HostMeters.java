@@ -108,6 +108,7 @@ final class HostMeters {
                 "lockstep.clock.offset.seconds",
                 "Largest distance between a group's log time and this host's wall clock",
                 () -> largestClockOffsetMillis(host) / 1e3);
+        new FindingMeters(host).register(registered);
         sums(host);
         backups(host.extension(ScheduledBackups.class));
         memory(host.memory());

@@ -253,6 +253,7 @@ public final class NettyTransport implements Transport {
      * Returns the CAs that are now trusted to identify peers; empty without TLS or before the
      * start.
      */
+    @Override
     public List<X509Certificate> trustedAuthorities() {
         TransportRuntime running = runtime;
         TlsManager tls = running == null ? null : running.tls();
@@ -263,6 +264,7 @@ public final class NettyTransport implements Transport {
      * Returns the certificate that this host now presents, followed by its issuers; empty without
      * TLS or before the start.
      */
+    @Override
     public List<X509Certificate> certificateChain() {
         TransportRuntime running = runtime;
         TlsManager tls = running == null ? null : running.tls();

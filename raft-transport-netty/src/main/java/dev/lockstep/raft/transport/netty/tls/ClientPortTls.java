@@ -1,5 +1,6 @@
 package dev.lockstep.raft.transport.netty.tls;
 
+import dev.lockstep.raft.spi.PortCertificates;
 import dev.lockstep.raft.transport.netty.TlsOptions;
 import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
@@ -108,6 +109,11 @@ public final class ClientPortTls {
     /** Returns the current certificate followed by its issuers; empty if there is none. */
     public List<X509Certificate> chain() {
         return current.source instanceof KeyMaterial material ? material.chain() : List.of();
+    }
+
+    /** Returns the certificates now in use, under the port's name. */
+    public PortCertificates certificates(String port) {
+        return new PortCertificates(port, chain(), trusted());
     }
 
     /** Returns the CAs that are now trusted. */

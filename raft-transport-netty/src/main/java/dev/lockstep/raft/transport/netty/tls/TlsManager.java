@@ -169,7 +169,10 @@ public final class TlsManager {
 
     private void warnOfExpiry() {
         Instant now = Instant.now();
+        // A short-lived certificate is late only in the last quarter of its lifetime.
+        Duration quarter = Duration.between(current.material().notBefore(), expiry()).dividedBy(4);
         if (expiry().isBefore(now.plus(EXPIRY_WARNING_PERIOD))
+                && expiry().isBefore(now.plus(quarter))
                 && warned.isBefore(now.minus(WARNING_INTERVAL))) {
             warned = now;
             LOG.warn(

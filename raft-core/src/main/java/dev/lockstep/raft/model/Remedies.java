@@ -1,15 +1,23 @@
-package dev.lockstep.raft.admin.local;
+package dev.lockstep.raft.model;
 
-import dev.lockstep.raft.model.Fault;
+import java.util.List;
 import java.util.stream.Stream;
 
 /** The short remedy for each fault code. The troubleshooting guide has the long ones. */
 final class Remedies {
-    static final String GENERAL = "Follow the message, and see this node's log.";
+    private static final String GENERAL = "Follow the message, and see this node's log.";
 
     private Remedies() {}
 
-    /** Returns the remedy for the code of a {@code RecentError}. */
+    /** Returns every code that has a remedy of its own. */
+    static List<String> codes() {
+        return Stream.concat(
+                        Stream.of(Fault.Code.values()).map(Fault.Code::name),
+                        Stream.of("SNAPSHOT_FAILED", "STATES_DIFFER", "LOOP_STALLED"))
+                .toList();
+    }
+
+    /** Returns the remedy for the code of a {@link RecentError}. */
     static String of(String code) {
         return switch (code) {
             case "SNAPSHOT_FAILED" ->
@@ -27,7 +35,7 @@ final class Remedies {
         };
     }
 
-    static String of(Fault.Code code) {
+    private static String of(Fault.Code code) {
         return switch (code) {
             case AMNESIA ->
                     "Check for a wrong path or an unmounted volume. If the original directory is gone, run 'lockstep members replace'; if a majority is gone, 'lockstep storage recover'.";
@@ -55,7 +63,7 @@ final class Remedies {
             case DISK_FULL ->
                     "Free space or enlarge the disk, without deleting log or snapshot files. Do not restart the node: it resumes by itself.";
             case STORAGE_FAILED ->
-                    "Repair the disk and restart the node. If errors persist, replace the node.";
+                    "Repair or mount the disk, and restart the node. If errors persist, replace the node.";
             case STATE_DIVERGED ->
                     "Look for nondeterminism, different code versions or faulty memory, then replace the replica. A restart is not enough.";
             case STATE_MISMATCH ->

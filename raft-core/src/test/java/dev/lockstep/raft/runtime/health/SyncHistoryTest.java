@@ -1,8 +1,7 @@
-package dev.lockstep.raft.admin.local;
+package dev.lockstep.raft.runtime.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.admin.doctor.NodeFacts;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -14,8 +13,9 @@ class SyncHistoryTest {
         assertThat(history.summary(0)).isNull();
         history.record(0, 900_000_000);
         history.record(0, 100_000_000);
-        assertThat(history.summary(hour)).isEqualTo(new NodeFacts.Syncs(2, 500, 900, 3_600_000));
+        assertThat(history.summary(hour))
+                .isEqualTo(new SyncHistory.Summary(2, 500, 900, 3_600_000));
         history.record(hour, 1_000_000);
-        assertThat(history.summary(hour)).isEqualTo(new NodeFacts.Syncs(1, 1, 1, 0));
+        assertThat(history.summary(hour)).isEqualTo(new SyncHistory.Summary(1, 1, 1, 0));
     }
 }

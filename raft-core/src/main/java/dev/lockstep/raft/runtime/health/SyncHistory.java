@@ -1,6 +1,5 @@
-package dev.lockstep.raft.admin.local;
+package dev.lockstep.raft.runtime.health;
 
-import dev.lockstep.raft.admin.doctor.NodeFacts;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -10,9 +9,12 @@ import org.jspecify.annotations.Nullable;
  * Summarizes the log syncs of the ten minutes up to the latest one. An idle node keeps its figures,
  * so they are known without a test write. Thread-safe.
  */
-final class SyncHistory {
+public final class SyncHistory {
     private static final long MINUTE_NANOS = Duration.ofMinutes(1).toNanos();
     private static final int MINUTES = 10;
+
+    /** The durations of log syncs, the last of which ended {@code ageMillis} ago. */
+    public record Summary(long count, double meanMillis, double maxMillis, long ageMillis) {}
 
     private static final class Minute {
         long startNanos;
@@ -24,7 +26,7 @@ final class SyncHistory {
     private final Deque<Minute> minutes = new ArrayDeque<>();
     private long lastNanos;
 
-    synchronized void record(long nowNanos, long tookNanos) {
+    public synchronized void record(long nowNanos, long tookNanos) {
         Minute minute = minutes.peekLast();
         if (minute == null || nowNanos - minute.startNanos >= MINUTE_NANOS) {
             minutes.removeIf(old -> nowNanos - old.startNanos >= MINUTES * MINUTE_NANOS);
@@ -38,7 +40,7 @@ final class SyncHistory {
         lastNanos = nowNanos;
     }
 
-    synchronized NodeFacts.@Nullable Syncs summary(long nowNanos) {
+    public synchronized @Nullable Summary summary(long nowNanos) {
         long count = 0;
         long totalNanos = 0;
         long maxNanos = 0;
@@ -49,7 +51,7 @@ final class SyncHistory {
         }
         return count == 0
                 ? null
-                : new NodeFacts.Syncs(
+                : new Summary(
                         count,
                         totalNanos / 1e6 / count,
                         maxNanos / 1e6,

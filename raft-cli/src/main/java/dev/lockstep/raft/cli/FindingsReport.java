@@ -1,0 +1,101 @@
+package dev.lockstep.raft.cli;
+
+import dev.lockstep.raft.admin.api.ClusterInfo;
+import dev.lockstep.raft.admin.api.ClusterNode;
+import dev.lockstep.raft.admin.api.Diagnosis;
+import dev.lockstep.raft.admin.api.Finding;
+import dev.lockstep.raft.admin.api.NodeInfo;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The cluster's findings, as {@code status} and {@code doctor} print them. */
+record FindingsReport(List<Finding> findings) {
+    /** Returns whether a node runs a release whose doctor reports faults too. */
+    static boolean hasFindings(ClusterNode node) {
+        NodeInfo info = node.info();
+        return info != null && info.findings() != null;
+    }
+
+    /** Asks the node with the newest checks, because the given one may be old during an upgrade. */
+    static Diagnosis ask(Cluster cluster, ClusterInfo status) {
+        List<ClusterNode> candidates =
+                status.nodes().stream()
+                        .filter(node -> node.info() != null)
+                        .sorted(
+                                Comparator.comparing((ClusterNode node) -> !hasFindings(node))
+                                        .thenComparing(node -> !node.node().equals(status.node())))
+                        .toList();
+        CommandException failure = null;
+        for (ClusterNode node : candidates) {
+            try {
+                return cluster.get(node.node(), Diagnosis.PATH, Diagnosis.class);
+            } catch (CommandException e) {
+                if (failure == null && !e.unsupported) {
+                    failure = e;
+                }
+            }
+        }
+        throw failure != null
+                ? failure
+                : new CommandException(
+                        Exit.REFUSED,
+                        "not checked: every node that responds runs an older release without this command. Upgrade at least one");
+    }
+
+    List<Finding> having(String severity) {
+        return findings.stream().filter(each -> each.severity().equals(severity)).toList();
+    }
+
+    /** Returns the critical findings, and then the warnings. */
+    List<Finding> alarms() {
+        List<Finding> alarms = new ArrayList<>(having(Finding.CRITICAL));
+        alarms.addAll(having(Finding.WARNING));
+        return alarms;
+    }
+
+    /** Prints the alarms with their remedies, and the checks that could not run. */
+    void print(Output output) {
+        for (Finding alarm : alarms()) {
+            output.text(line(alarm.severity(), alarm.check(), alarm));
+            output.text("  Remedy: " + alarm.remedy());
+        }
+        // One line for each reason, because a missing node affects most checks.
+        Map<Finding, List<String>> checks = new LinkedHashMap<>();
+        for (Finding each : having(Finding.NOT_CHECKED)) {
+            checks.computeIfAbsent(
+                            new Finding("", each.status(), each.nodes(), each.message(), null),
+                            unused -> new ArrayList<>())
+                    .add(each.check());
+        }
+        checks.forEach(
+                (reason, names) ->
+                        output.text(line("not checked", String.join(", ", names), reason)));
+    }
+
+    void printPassed(Output output) {
+        having(Finding.OK).forEach(each -> output.text(line("ok", each.check(), each)));
+    }
+
+    /** Returns, for example, "2 warnings (1 critical), 1 check incomplete". */
+    String summary() {
+        int alarms = alarms().size();
+        int critical = having(Finding.CRITICAL).size();
+        long incomplete =
+                having(Finding.NOT_CHECKED).stream().map(Finding::check).distinct().count();
+        return (alarms == 0 ? "no warnings" : Output.count(alarms, "warning"))
+                + (critical == 0 ? "" : " (" + critical + " critical)")
+                + (incomplete == 0 ? "" : ", " + Output.count(incomplete, "check") + " incomplete");
+    }
+
+    private static String line(String severity, String checks, Finding finding) {
+        return severity
+                + " ["
+                + checks
+                + "] "
+                + (finding.nodes().isEmpty() ? "" : String.join(", ", finding.nodes()) + ": ")
+                + finding.message();
+    }
+}

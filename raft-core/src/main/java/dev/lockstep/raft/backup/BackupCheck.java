@@ -1,0 +1,70 @@
+package dev.lockstep.raft.backup;
+
+import dev.lockstep.raft.model.HostFinding;
+import dev.lockstep.raft.runtime.health.Phrases;
+import dev.lockstep.raft.runtime.health.VolumeCheck;
+import dev.lockstep.raft.runtime.health.VolumeProbe;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+
+/** Checks that a host's scheduled backups succeed, and that other users cannot read them. */
+final class BackupCheck implements Supplier<List<HostFinding>> {
+    private static final String NAME = "backup";
+
+    private final Supplier<BackupStatus> status;
+    private final VolumeProbe<HostFinding> permissions;
+
+    BackupCheck(String threadName, Supplier<BackupStatus> status) {
+        this.status = status;
+        permissions = new VolumeProbe<>(threadName, () -> VolumeCheck.permissions(sets()));
+    }
+
+    private Path sets() {
+        BackupStatus now = status.get();
+        Path set = now.lastGoodSet();
+        return set == null ? now.directory() : Objects.requireNonNull(set.getParent());
+    }
+
+    @Override
+    public List<HostFinding> get() {
+        BackupStatus now = status.get();
+        if (now.lastGoodSet() == null) {
+            return List.of(schedule(now));
+        }
+        try {
+            return List.of(schedule(now), permissions.get());
+        } catch (IOException e) {
+            return List.of(
+                    schedule(now),
+                    HostFinding.notChecked("permissions", sets() + ": " + e.getMessage()));
+        }
+    }
+
+    static HostFinding schedule(BackupStatus backup) {
+        boolean hasSet = backup.lastGoodSet() != null;
+        String age = Phrases.duration((double) backup.age().toMillis());
+        String message =
+                (hasSet
+                                ? "the last good scheduled backup is " + age + " old"
+                                : "no scheduled backup has completed in " + age)
+                        + "; the interval is "
+                        + Phrases.duration((double) backup.interval().toMillis());
+        if (backup.lastFailure() != null) {
+            return HostFinding.warning(
+                    NAME,
+                    message + ". The last attempt failed: " + backup.lastFailure(),
+                    "Remove the cause; the node tries again by itself. Until then, run 'lockstep backup'.");
+        } else if (backup.age().compareTo(backup.interval().multipliedBy(hasSet ? 2 : 1)) > 0) {
+            return HostFinding.warning(
+                    NAME,
+                    message,
+                    "Run 'lockstep backup' now, and look in the node's log for a backup that is slow or stuck.");
+        }
+        return hasSet
+                ? HostFinding.ok(NAME, message)
+                : HostFinding.notChecked(NAME, "the first scheduled backup has not completed yet");
+    }
+}

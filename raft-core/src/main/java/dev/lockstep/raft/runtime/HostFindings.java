@@ -1,0 +1,227 @@
+package dev.lockstep.raft.runtime;
+
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.HostFinding;
+import dev.lockstep.raft.model.HostFinding.Severity;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.QuotaUse;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.runtime.health.CertificateCheck;
+import dev.lockstep.raft.runtime.health.FaultCheck;
+import dev.lockstep.raft.runtime.health.MemberChecks;
+import dev.lockstep.raft.runtime.health.Phrases;
+import dev.lockstep.raft.runtime.health.ReadinessCheck;
+import dev.lockstep.raft.runtime.health.Refusals;
+import dev.lockstep.raft.runtime.health.ResourceChecks;
+import dev.lockstep.raft.runtime.health.VolumeCheck;
+import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.replica.GroupHandle;
+import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.FileDescriptors;
+import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.PortCertificates;
+import dev.lockstep.raft.spi.Transport;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** Runs a host's checks and those that its services added, and lists the findings. Thread-safe. */
+public final class HostFindings {
+    /** The check under which a source's own failure is listed. */
+    private static final String UNNAMED = "application";
+
+    private final NodeId self;
+    private final Clock clock;
+    private final HostInspector inspector;
+    private final OptionChanger options;
+    private final Refusals refusals;
+    private final VolumeCheck volumes;
+    private final List<Supplier<List<HostFinding>>> sources = new CopyOnWriteArrayList<>();
+    private final List<Supplier<PortCertificates>> ports = new CopyOnWriteArrayList<>();
+
+    HostFindings(
+            LogStore store,
+            Transport transport,
+            Clock clock,
+            HostInspector inspector,
+            OptionChanger options,
+            Refusals refusals) {
+        this.self = store.identity().node();
+        this.clock = clock;
+        this.inspector = inspector;
+        this.options = options;
+        this.refusals = refusals;
+        volumes = new VolumeCheck("lockstep-" + self + "-volumes", store::volumes);
+        ports.add(
+                () ->
+                        new PortCertificates(
+                                "transport",
+                                transport.certificateChain(),
+                                transport.trustedAuthorities()));
+    }
+
+    /** Adds a source of findings, and returns the action that removes it. */
+    public Runnable addSource(Supplier<List<HostFinding>> source) {
+        sources.add(Objects.requireNonNull(source, "source"));
+        return () -> sources.remove(source);
+    }
+
+    /** Adds a port whose certificates are checked, and returns the action that removes it. */
+    public Runnable addPort(Supplier<PortCertificates> port) {
+        ports.add(Objects.requireNonNull(port, "port"));
+        return () -> ports.remove(port);
+    }
+
+    public List<PortCertificates> certificates() {
+        return ports.stream()
+                .map(Supplier::get)
+                .filter(port -> !port.chain().isEmpty() || !port.trusted().isEmpty())
+                .toList();
+    }
+
+    public List<LogStore.Volume> volumes() throws IOException {
+        return volumes.volumes();
+    }
+
+    /** Returns at least one finding for each check, the worst first. */
+    public List<HostFinding> collect() {
+        List<HostFinding> all = new ArrayList<>();
+        Fault failure = inspector.hostFailure();
+        String unchecked = "this check needs the admin endpoint, which compares the hosts";
+        if (failure != null) {
+            all.add(FaultCheck.finding(failure, List.of()));
+            unchecked = "this host has stopped";
+        } else if (inspector.isClosing()) {
+            unchecked = "this host is closing or closed";
+            all.add(
+                    HostFinding.critical(
+                            ReadinessCheck.NAME, unchecked, "Start it again, if it is needed."));
+        } else {
+            checkGroups(all);
+            checkHost(all);
+            sources.forEach(source -> run(UNNAMED, source, all));
+        }
+        for (String check : HostFinding.CHECKS) {
+            if (all.stream().noneMatch(each -> each.check().equals(check))) {
+                all.add(HostFinding.notChecked(check, unchecked));
+            }
+        }
+        return all.stream()
+                .filter(each -> each.severity() != Severity.OK || !isContradicted(each, all))
+                .distinct()
+                .sorted(Comparator.comparing(HostFinding::severity))
+                .toList();
+    }
+
+    /** These two checks pass only if no part of them raises an alarm. */
+    private static boolean isContradicted(HostFinding passed, List<HostFinding> all) {
+        boolean isFaults = passed.check().equals(FaultCheck.NAME);
+        return (isFaults || passed.check().equals(ReadinessCheck.NAME))
+                && all.stream()
+                        .filter(HostFinding::isAlarm)
+                        .anyMatch(
+                                each ->
+                                        each.check().equals(FaultCheck.NAME)
+                                                || each.check().equals(passed.check()));
+    }
+
+    private void checkGroups(List<HostFinding> all) {
+        Map<String, GroupHandle> handles = new TreeMap<>();
+        Map<String, GroupView> views = new TreeMap<>();
+        Map<String, GroupView> members = new TreeMap<>();
+        Map<String, Map<String, QuotaUse>> quotas = new TreeMap<>();
+        for (GroupHandle group : inspector.groups()) {
+            String name = group.group().name();
+            handles.put(name, group);
+            views.put(name, group.view());
+            if (!MemberChecks.excludes(group.view(), self)) {
+                members.put(name, group.view());
+                Map<String, QuotaUse> own = new TreeMap<>(group.machineQuotas());
+                own.put("sessions", group.view().sessionUse());
+                quotas.put(name, own);
+            }
+        }
+        all.addAll(FaultCheck.run(views));
+        all.add(HostFinding.ok(FaultCheck.NAME, "there is no fault"));
+        all.addAll(
+                ReadinessCheck.run(
+                        members,
+                        name -> HostInspector.notReady(Objects.requireNonNull(handles.get(name))),
+                        inspector.isDraining()));
+        all.add(
+                views.isEmpty()
+                        ? HostFinding.notChecked(ReadinessCheck.NAME, "no group is open")
+                        : HostFinding.ok(ReadinessCheck.NAME, "all groups are ready"));
+        all.addAll(MemberChecks.connections(members.values(), self, inspector.connectedPeers()));
+        all.addAll(MemberChecks.voters(members));
+        all.addAll(ResourceChecks.quotas(quotas));
+    }
+
+    private void checkHost(List<HostFinding> all) {
+        Fault disk = inspector.diskFault();
+        if (disk != null
+                && all.stream().noneMatch(each -> disk.code().name().equals(each.code()))) {
+            all.add(FaultCheck.finding(disk, List.of()));
+        }
+        inspector
+                .stalledLoops()
+                .forEach(
+                        loop ->
+                                all.add(
+                                        FaultCheck.finding(
+                                                loop.isVital()
+                                                        ? Severity.CRITICAL
+                                                        : Severity.WARNING,
+                                                "LOOP_STALLED",
+                                                loop.toString(),
+                                                List.of())));
+        all.addAll(refusals.findings());
+        all.addAll(ResourceChecks.logShares(inspector.groupsAtLogLimit()));
+        run("disk", volumes::run, all);
+        run("certificates", () -> CertificateCheck.run(certificates(), clock.wallMillis()), all);
+        all.add(
+                ResourceChecks.descriptors(
+                        FileDescriptors.countOpen(), FileDescriptors.processLimit()));
+        OptionChanger.Plan plan = options.current();
+        all.add(
+                ResourceChecks.sync(
+                        inspector.syncs(),
+                        (double) inspector.oldestUnsynced().toMillis(),
+                        (double) shortestElectionTimeout(plan).toMillis()));
+        all.add(changedOptions(plan.overrides().values().keySet().stream().sorted().toList()));
+    }
+
+    private static Duration shortestElectionTimeout(OptionChanger.Plan plan) {
+        return Stream.concat(Stream.of(plan.host()), plan.groups().values().stream())
+                .map(RaftOptions::electionTimeout)
+                .min(Comparator.naturalOrder())
+                .orElseThrow();
+    }
+
+    private static HostFinding changedOptions(List<String> keys) {
+        return keys.isEmpty()
+                ? HostFinding.ok("options", "no option was changed at run time")
+                : HostFinding.warning(
+                        "options",
+                        "a restart discards the run-time value of " + Phrases.some(keys),
+                        "Put the value in the node's configuration too.");
+    }
+
+    /** Runs a check that calls code of the application or of a plug-in. */
+    private static void run(
+            String check, Supplier<List<HostFinding>> source, List<HostFinding> all) {
+        try {
+            all.addAll(List.copyOf(source.get()));
+        } catch (RuntimeException e) {
+            all.add(HostFinding.notChecked(check, "the check failed: " + e));
+        }
+    }
+}

@@ -1,0 +1,117 @@
+package dev.lockstep.raft.runtime.health;
+
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.HostFinding;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.monitor.GroupView;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Checks that the members of a host's groups are connected, and how their votes are spread. */
+public final class MemberChecks {
+    private static final String NODES = "nodes";
+    private static final String VOTERS = "voters";
+
+    private MemberChecks() {}
+
+    /** Returns whether the replica knows that its node is no longer, or not yet, a member. */
+    public static boolean excludes(GroupView view, NodeId self) {
+        Configuration configuration = view.configuration();
+        return configuration != null && configuration.membership().on(self) == null;
+    }
+
+    /** Every member needs the voters, but only the leader needs the learners. */
+    public static List<HostFinding> connections(
+            Collection<GroupView> groups, NodeId self, List<NodeId> connected) {
+        Set<NodeId> missing = new TreeSet<>();
+        for (GroupView view : groups) {
+            Configuration configuration = view.configuration();
+            if (configuration != null) {
+                Membership members = configuration.membership();
+                for (ReplicaId member : members.replicas()) {
+                    if (members.isVoter(member) || view.roleView().role() == Role.LEADER) {
+                        missing.add(member.node());
+                    }
+                }
+            }
+        }
+        missing.remove(self);
+        connected.forEach(missing::remove);
+        if (missing.isEmpty()) {
+            return List.of(HostFinding.ok(NODES, "all members are connected"));
+        }
+        return missing.stream()
+                .map(
+                        node ->
+                                HostFinding.warning(
+                                        NODES,
+                                        "there is no connection to the member " + node,
+                                        "Start that node, or repair the network. If it is gone for good, run 'lockstep members replace' or 'lockstep members remove'."))
+                .toList();
+    }
+
+    /** Checks the groups, given in the order of their names. */
+    public static List<HostFinding> voters(Map<String, GroupView> groups) {
+        Map<Integer, List<String>> even = new TreeMap<>();
+        List<String> onWitness = new ArrayList<>();
+        List<String> unknown = new ArrayList<>();
+        groups.forEach(
+                (name, view) -> {
+                    Configuration configuration = view.configuration();
+                    if (configuration == null || configuration.membership().isJoint()) {
+                        unknown.add(name);
+                    } else if (configuration.membership().voters().size() % 2 == 0) {
+                        even.computeIfAbsent(
+                                        configuration.membership().voters().size(),
+                                        size -> new ArrayList<>())
+                                .add(name);
+                    }
+                    if (view.runsOnWitness()) {
+                        onWitness.add(name);
+                    }
+                });
+        List<HostFinding> findings = new ArrayList<>();
+        even.forEach((size, names) -> findings.add(even(size, names)));
+        if (!onWitness.isEmpty()) {
+            findings.add(
+                    HostFinding.warning(
+                                    VOTERS,
+                                    "commits depend on a witness, so they are on fewer disks than usual, in "
+                                            + Phrases.groups(onWitness),
+                                    "Start, repair or replace the full replica that is down or lags.")
+                            .inGroup(onWitness.get(0)));
+        }
+        if (!unknown.isEmpty()) {
+            findings.add(
+                    HostFinding.notChecked(
+                            VOTERS,
+                            "the voters are changing or unknown in " + Phrases.groups(unknown)));
+        } else if (findings.isEmpty()) {
+            findings.add(HostFinding.ok(VOTERS, "no group has an even number of voters"));
+        }
+        return findings;
+    }
+
+    private static HostFinding even(int size, List<String> groups) {
+        return HostFinding.warning(
+                        VOTERS,
+                        (groups.size() == 1 ? "1 group has " : groups.size() + " groups have ")
+                                + size
+                                + " voters, which tolerate no more failures than "
+                                + (size - 1)
+                                + ": "
+                                + Phrases.some(groups),
+                        size == 2
+                                ? "Add a third voter or a witness with 'lockstep members add'."
+                                : "Add a voter or a witness with 'lockstep members add', or remove one with 'lockstep members remove'.")
+                .inGroup(groups.get(0));
+    }
+}

@@ -1,0 +1,83 @@
+package dev.lockstep.raft.runtime.health;
+
+import dev.lockstep.raft.model.HostFinding;
+import dev.lockstep.raft.runtime.monitor.GroupView;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Reports the groups that do not serve although they have no fault, and a drained host. */
+public final class ReadinessCheck {
+    public static final String NAME = "ready";
+
+    /** The cause of a replica that has no leader. */
+    public static final String NO_LEADER = "knows no leader";
+
+    /** Some causes include a count, so thousands of groups may have different ones. */
+    private static final int MAX_CAUSES = 10;
+
+    private ReadinessCheck() {}
+
+    /**
+     * Checks the groups, given in the order of their names.
+     *
+     * @param notReady returns why a group is not ready, or null if it is
+     */
+    public static List<HostFinding> run(
+            Map<String, GroupView> groups,
+            Function<String, @Nullable String> notReady,
+            boolean drained) {
+        Map<String, List<String>> byCause = new TreeMap<>();
+        List<String> pending = new ArrayList<>();
+        groups.forEach(
+                (name, view) -> {
+                    if (view.isPending() || view.awaitsVoters()) {
+                        pending.add(name);
+                    } else if (view.roleView().fault() == null) {
+                        String cause = notReady.apply(name);
+                        if (cause != null) {
+                            byCause.computeIfAbsent(cause, unused -> new ArrayList<>()).add(name);
+                        }
+                    }
+                });
+        List<HostFinding> findings = new ArrayList<>();
+        byCause.entrySet().stream()
+                .sorted(Map.Entry.comparingByValue((one, other) -> other.size() - one.size()))
+                .limit(MAX_CAUSES)
+                .forEach(each -> findings.add(notServing(each.getKey(), each.getValue())));
+        if (!pending.isEmpty()) {
+            findings.add(
+                    HostFinding.warning(
+                                    NAME,
+                                    subject(pending)
+                                            + " is pending until the other nodes have opened it",
+                                    "Finish the deployment that opens the group on every node.")
+                            .inGroup(pending.get(0)));
+        }
+        if (drained) {
+            findings.add(
+                    HostFinding.warning(
+                            NAME,
+                            "this host is drained",
+                            "Run 'lockstep drain --undo' when the maintenance is finished."));
+        }
+        return findings;
+    }
+
+    private static HostFinding notServing(String cause, List<String> groups) {
+        return HostFinding.critical(
+                        NAME,
+                        subject(groups) + " " + cause,
+                        cause.equals(NO_LEADER)
+                                ? "Start a majority of the voters, and check the network between them. If this node was removed, stop it."
+                                : "Wait if the node has just started. Otherwise check its disk, and look in its log for a stalled state machine.")
+                .inGroup(groups.get(0));
+    }
+
+    private static String subject(List<String> groups) {
+        return (groups.size() == 1 ? "" : "each of the ") + Phrases.groups(groups);
+    }
+}

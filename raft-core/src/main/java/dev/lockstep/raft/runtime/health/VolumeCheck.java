@@ -1,0 +1,125 @@
+package dev.lockstep.raft.runtime.health;
+
+import dev.lockstep.raft.model.HostFinding;
+import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.spi.LogStore;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+
+/** Checks that the storage's volumes are present, have free space and are closed to other users. */
+public final class VolumeCheck {
+    private static final String DISK = "disk";
+    private static final String PERMISSIONS = "permissions";
+    private static final long MIN_FREE_BYTES = 1L << 30;
+
+    /** Beyond this, a small percentage of a large volume is no reason to warn. */
+    private static final long AMPLE_FREE_BYTES = 100L << 30;
+
+    /** A busy volume can miss one probe. One that misses a whole scrape interval is hung. */
+    private static final long HUNG_MILLIS = 10_000;
+
+    private record Sample(List<LogStore.Volume> volumes, List<HostFinding> findings) {}
+
+    private final VolumeProbe<Sample> probe;
+
+    public VolumeCheck(String threadName, Callable<List<LogStore.Volume>> volumes) {
+        probe = new VolumeProbe<>(threadName, () -> sample(volumes.call()));
+    }
+
+    /** Returns the volumes, or throws if they fail or take more than a second. */
+    public List<LogStore.Volume> volumes() throws IOException {
+        return probe.get().volumes();
+    }
+
+    public List<HostFinding> run() {
+        try {
+            return probe.get().findings();
+        } catch (IOException e) {
+            return failure(e);
+        }
+    }
+
+    static List<HostFinding> failure(IOException e) {
+        List<HostFinding> findings = new ArrayList<>();
+        boolean mayBeBusy =
+                e instanceof VolumeProbe.Unresponsive slow
+                        ? slow.waitedMillis < HUNG_MILLIS
+                        : e instanceof InterruptedIOException;
+        if (e instanceof StorageException known) {
+            findings.add(FaultCheck.finding(known.fault(), List.of()));
+        } else if (!mayBeBusy) {
+            findings.add(
+                    HostFinding.critical(
+                            DISK,
+                            "the free space cannot be read: " + e.getMessage(),
+                            "Check that the log and snapshot volumes are mounted and respond."));
+        }
+        String reason = mayBeBusy ? "a volume did not respond in time" : "a volume cannot be read";
+        findings.add(HostFinding.notChecked(DISK, reason));
+        findings.add(HostFinding.notChecked(PERMISSIONS, reason));
+        return findings;
+    }
+
+    private static Sample sample(List<LogStore.Volume> volumes) {
+        List<HostFinding> findings = new ArrayList<>();
+        for (LogStore.Volume volume : volumes) {
+            findings.add(space(volume));
+            Path directory = volume.directory();
+            findings.add(
+                    directory == null
+                            ? HostFinding.notChecked(PERMISSIONS, "the storage names no directory")
+                            : permissions(directory));
+        }
+        if (volumes.isEmpty()) {
+            findings.add(HostFinding.notChecked(DISK, "the storage does not report free space"));
+            findings.add(HostFinding.notChecked(PERMISSIONS, "the storage names no directory"));
+        }
+        return new Sample(volumes, findings);
+    }
+
+    static HostFinding space(LogStore.Volume volume) {
+        String name = "the " + volume.contents() + " volume";
+        if (volume.totalBytes() <= 0) {
+            return HostFinding.notChecked(DISK, name + " does not report its size");
+        }
+        String message =
+                name
+                        + " has "
+                        + Phrases.size(volume.usableBytes())
+                        + " free of "
+                        + Phrases.size(volume.totalBytes());
+        long wanted =
+                Math.max(MIN_FREE_BYTES, Math.min(volume.totalBytes() / 10, AMPLE_FREE_BYTES));
+        return volume.usableBytes() >= wanted
+                ? HostFinding.ok(DISK, message)
+                : HostFinding.warning(
+                        DISK,
+                        message,
+                        "Enlarge the volume or remove other files from it, until at least "
+                                + Phrases.size(wanted)
+                                + " is free. Never delete Lockstep's own files.");
+    }
+
+    /** Access for the group passes: operators grant it on purpose, as with an {@code fsGroup}. */
+    public static HostFinding permissions(Path directory) {
+        String mode;
+        try {
+            mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(directory));
+        } catch (IOException | UnsupportedOperationException e) {
+            return HostFinding.notChecked(
+                    PERMISSIONS, "the mode of " + directory + " cannot be read");
+        }
+        return mode.endsWith("---")
+                ? HostFinding.ok(PERMISSIONS, directory + " is closed to other users")
+                : HostFinding.warning(
+                        PERMISSIONS,
+                        directory + " is open to all local users (" + mode + ")",
+                        "Run 'chmod o-rwx' on it, also while the node runs. Files that a version before 0.4 wrote there can be read by anyone.");
+    }
+}
