@@ -135,15 +135,18 @@ final class Keys {
 
     static final List<Key<ClientServer.Builder>> CLIENT_SERVER =
             List.of(
-                    key("client-server.listen", (b, v) -> b.listen(Values.text(v))),
-                    key("client-server.advertise", (b, v) -> b.advertise(Values.text(v))),
+                    key("client-server.listen", (b, v) -> b.listen(Values.name(v))),
+                    key("client-server.advertise", (b, v) -> b.advertise(Values.name(v))),
                     key("client-server.plaintext", (b, v) -> b.plaintext(bool(v))),
                     key(
                             "client-server.client-certificates",
                             (b, v) -> b.clientCertificates(bool(v))),
                     key(
                             "client-server.token",
-                            (b, v) -> b.authorizer(ClientConfig.requireToken(Values.text(v)))),
+                            (b, v) ->
+                                    b.authorizer(
+                                            ClientConfig.requireToken(
+                                                    Values.token(v, "client-server.token")))),
                     key("client-server.max-connections", (b, v) -> b.maxConnections(integer(v))),
                     key(
                             "client-server.max-connections-per-client",
@@ -171,7 +174,7 @@ final class Keys {
             List.of(
                     key("client.seeds", (b, v) -> b.seeds(list(v))),
                     key("client.timeout", (b, v) -> b.timeout(duration(v))),
-                    key("client.token", (b, v) -> b.token(Values.text(v))),
+                    key("client.token", (b, v) -> b.token(Values.token(v, "client.token"))),
                     key("client.plaintext", (b, v) -> b.plaintext(bool(v))));
 
     /** Keys that are read by name because they have no setter of their own. */

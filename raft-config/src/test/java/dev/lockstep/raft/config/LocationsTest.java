@@ -103,6 +103,7 @@ class LocationsTest {
                         "backup.directory",
                         "admin.token-file",
                         "admin.advertise",
+                        "client-server.listen",
                         "admin.allowed-hosts")) {
             ConfigLoader loader =
                     loader("a").map(Map.of("admin.listen", "127.0.0.1:0", key, value));
