@@ -22,6 +22,13 @@ import java.util.stream.Stream;
 /** A tab of headless Chromium, controlled through the DevTools protocol on a pipe. */
 final class BrowserTab implements AutoCloseable {
     private static final Gson GSON = new Gson();
+    private static final List<Integer> WIDTHS = List.of(1400, 1024, 390);
+    private static final String OVERFLOWS =
+            """
+            [...document.querySelectorAll('html, section, .notice, .scroll, td')]
+              .filter(e => e.scrollWidth > e.clientWidth + 1)
+              .map(e => `${e.localName} in #${e.closest('[id]')?.id}: ${e.scrollWidth} > ${e.clientWidth}`)
+              .join('\\n')""";
 
     private final Process process;
     private final Scanner responses;
@@ -83,7 +90,40 @@ final class BrowserTab implements AutoCloseable {
                         "Target.attachToTarget",
                         Map.of("targetId", target.get("targetId"), "flatten", true));
         session.put("sessionId", attached.get("sessionId"));
+        resize(WIDTHS.get(0));
         call("Page.navigate", Map.of("url", url));
+    }
+
+    /** Describes each element that is wider than its box or the window, at each usual width. */
+    List<String> overflows() throws IOException {
+        List<String> found = new ArrayList<>();
+        for (int width : WIDTHS) {
+            resize(width);
+            evaluate("dispatchEvent(new Event('resize'))");
+            evaluate(OVERFLOWS).lines().forEach(line -> found.add(width + " px: " + line));
+        }
+        resize(WIDTHS.get(0));
+        return found;
+    }
+
+    /**
+     * Passes each further API call through two JavaScript functions, in place of earlier ones. The
+     * second receives the response's text and the URL.
+     */
+    void intercept(String editUrl, String editResponse) throws IOException {
+        evaluate(
+                """
+                (window.realFetch ??= fetch, window.fetch = async (url, request) => {
+                  const response = await realFetch((%s)(url), request);
+                  return new Response((%s)(await response.text(), url), response);
+                })"""
+                        .formatted(editUrl, editResponse));
+    }
+
+    private void resize(int width) throws IOException {
+        call(
+                "Emulation.setDeviceMetricsOverride",
+                Map.of("width", width, "height", 900, "deviceScaleFactor", 1, "mobile", false));
     }
 
     /** Returns the rendered text of all matching elements, separated by commas. */

@@ -26,6 +26,7 @@ class CoordinationPanelTest {
     private static final String TOKEN = "a-long-enough-token";
     private static final String MARKUP = "<i>x</i>\"&amp;\u202e";
     private static final String SHOWN = "<i>x</i>\"&amp;\\u202e";
+    private static final String LONG = "W".repeat(200);
 
     @TempDir Path directory;
 
@@ -40,7 +41,7 @@ class CoordinationPanelTest {
                 RaftHost host = start(admin);
                 Coordination coordination =
                         Coordination.builder()
-                                .clientName(MARKUP)
+                                .clientName(LONG.substring(MARKUP.length()) + MARKUP)
                                 .leaseTtl(Duration.ofMinutes(5))
                                 .open(host)) {
             FencedLock lock = coordination.lock(MARKUP);
@@ -71,9 +72,20 @@ class CoordinationPanelTest {
             sees(tab, "#value", "changed");
             assertThat(tab.text("main i")).isEmpty();
 
+            String key = "k35" + "W".repeat(509);
+            coordination.lock(LONG).lock();
+            coordination.map(LONG).put("k", "v");
+            map.put(key, LONG);
+            sees(tab, "#keys", key);
+            tab.click("#keys tr:nth-child(2) button");
+            sees(tab, "#value", key, LONG);
+            sees(tab, "#locks", LONG + "\tLock");
+            sees(tab, "#maps", LONG);
+
             tab.click("#leases button");
             sees(tab, "#revocation", "Revoked lease");
             sees(tab, "#leases", "Revoked");
+            assertThat(tab.overflows()).isEmpty();
         }
     }
 

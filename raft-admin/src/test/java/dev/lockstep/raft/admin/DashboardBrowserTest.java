@@ -40,6 +40,7 @@ class DashboardBrowserTest {
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(3);
 
     private static final String MARKUP = "<i>broken</i> &amp; <img src=x>";
+    private static final String ZEBRA = "zebra" + "w".repeat(59);
     private static final ConditionFactory SOON = await().atMost(Duration.ofSeconds(30));
 
     @TempDir Path directory;
@@ -101,10 +102,14 @@ class DashboardBrowserTest {
         String leader = leaderSeenBy("n1");
         String viewer = leader.equals("n1") ? "n2" : "n1";
         tab.open(nodes.get(viewer).admin().url() + "/#group=orders");
+        sees("#verdict", "3 of 3 nodes responding");
+        editCluster("cluster.nodes.forEach(({ info }) => info && (info.findings = []));");
         sees("#verdict", "Healthy: tolerates 1 node failure");
         sees("#nodes", leader + "\tReady\tLeader");
         sees("#detail", "Caught up");
         sees("#throughput", "entries/s");
+        assertThat(tab.overflows()).isEmpty();
+        showsTheFindingsOfAllNodes();
 
         // New groups bootstrap only while every peer is up.
         RaftHost host = nodes.get(viewer).host();
@@ -113,8 +118,8 @@ class DashboardBrowserTest {
             host.open("g" + i, alone, new FailsOnCommand());
         }
         var unused =
-                host.open("zebra", alone, new FailsOnCommand()).propose(Payload.wrap(new byte[1]));
-        sees("#faults", MARKUP, "Remedy: ");
+                host.open(ZEBRA, alone, new FailsOnCommand()).propose(Payload.wrap(new byte[1]));
+        sees("#findings", "Critical", MARKUP, "Remedy: ");
         assertThat(tab.text("main i")).isEmpty();
 
         // Opening the groups may have stalled the hosts long enough for an election.
@@ -130,7 +135,8 @@ class DashboardBrowserTest {
         sees("#elections", leaderSeenBy(viewer) + "\t" + leader);
         sees("#detail", leader + "\tUnreachable");
 
-        sees("#groups a", "zebra,orders,g10,g11");
+        sees("#groups a", ZEBRA + ",orders,g10,g11");
+        longNamesAndMessagesFit();
         tab.click("#next");
         sees("#range", "26–32 of 32");
         tab.type("#filter", "G17");
@@ -139,6 +145,79 @@ class DashboardBrowserTest {
         nodes.remove(viewer).kill();
         sees("#connection", "Node " + viewer + " is not responding");
         sees("#connection a", nodes.keySet().iterator().next());
+    }
+
+    private void showsTheFindingsOfAllNodes() throws IOException {
+        editCluster(
+                """
+                cluster.nodes.forEach(({ info }) => info.findings = [
+                  { check: 'disk', severity: 'OK', message: 'passed' },
+                  { check: 'clocks', severity: 'NOT_CHECKED', message: 'no sample' },
+                  { check: 'backup', severity: 'WARNING', message: 'failed', remedy: 'free space' }]);
+                cluster.nodes[2].info.findings.push(
+                  { check: 'faults', severity: 'CRITICAL', code: 'DISK_FULL', message: 'full' });
+                """);
+        sees("#verdict", "Critical: ", "1 critical finding · 1 warning · 1 check could not run");
+        assertThat(tab.text("#findings p"))
+                .isEqualTo(
+                        "Critical DISK_FULL on n3,full,"
+                                + "Warning backup on n1, n2, n3,failed,Remedy: free space");
+        assertThat(tab.text("#unchecked")).isEqualTo("1 check could not run");
+        tab.click("#unchecked summary");
+
+        editCluster(
+                """
+                cluster.nodes.forEach(({ info }) => info.findings = []);
+                delete cluster.nodes[0].info.findings;
+                """);
+        sees("#verdict", "Available: tolerates 1 node failure");
+        sees("#nodes", "n1\tNot checked");
+        sees("#unchecked", "on n1", "older release");
+        editCluster("");
+    }
+
+    private void longNamesAndMessagesFit() throws IOException {
+        editCluster(
+                """
+                const group = 'g'.repeat(64);
+                const message = '/volume'.repeat(40) + ' is full.'.repeat(20);
+                cluster.cluster = group;
+                cluster.elections.forEach(election => election.group = group);
+                cluster.nodes.forEach(node => node.zone = group);
+                const { info } = cluster.nodes.find(node => node.info);
+                info.problems = [message];
+                info.faults.push(
+                  { code: 'DISK_FULL', group, message, remedy: message, atMillis: 0, times: 1 });
+                info.findings = [
+                  { check: 'disk', severity: 'WARNING', group, message, remedy: message }];
+                info.snapshotTransfers = [
+                  { group, from: 'n1', to: 'n2', transferredBytes: 1e9, totalBytes: 1e12 }];
+                """,
+                "w".repeat(62));
+        sees("#transfers", "n1www");
+        sees("#groups", "www, n2www");
+        sees("#detail", "www\tUnreachable");
+        assertThat(tab.overflows()).isEmpty();
+        editCluster("");
+        sees("#cluster", "test");
+    }
+
+    private void editCluster(String statements) throws IOException {
+        editCluster(statements, "");
+    }
+
+    /** Changes the cluster that the page receives, suffixes node names and makes indexes large. */
+    private void editCluster(String statements, String suffix) throws IOException {
+        tab.intercept(
+                "url => url.replace(/(node=n[123])w+/, '$1')",
+                """
+                (text, url) => {
+                  const cluster = JSON.parse(text);
+                  if (url.startsWith('v1/cluster')) { %s }
+                  return JSON.stringify(cluster).replace(/\\bn[123]\\b/g, '$&%s')
+                    .replace(/"(commit|applied|snapshot|match|lagEntries)":\\d+/g, '"$1":9e10');
+                }"""
+                        .formatted(statements, suffix));
     }
 
     private void sees(String selector, String... texts) {

@@ -4,10 +4,12 @@
  * @typedef {{cluster: string, node: string, groups: number, unavailableGroups: number, failuresTolerated: number,
  *   reason: string, nodes: ClusterNode[], elections: Election[]}} ClusterInfo
  * @typedef {{node: string, endpoint?: string, state: string, error?: string, safeToStop: boolean, reason: string,
- *   lagEntries: number, info?: NodeInfo}} ClusterNode
+ *   lagEntries: number, zone?: string, info?: NodeInfo}} ClusterNode
  * @typedef {{live: boolean, ready: boolean, problems: string[], draining: boolean, disk: string, groups: number,
  *   leading: number, onlyGroup?: GroupInfo, connectedPeers: string[], activity: Activity, faults: FaultInfo[],
- *   snapshotTransfers: TransferInfo[], memory?: MemoryInfo, pendingGroups?: string[]}} NodeInfo
+ *   snapshotTransfers: TransferInfo[], memory?: MemoryInfo, pendingGroups?: string[], findings?: Finding[]}} NodeInfo
+ * @typedef {{check: string, severity: string, code?: string, group?: string, message: string,
+ *   remedy?: string}} Finding
  * @typedef {{limitBytes: number, usedBytes: number, bytesByUse: Record<string, number>,
  *   quotas: QuotaInfo[]}} MemoryInfo
  * @typedef {{group: string, name: string, usedBytes: number, limitBytes: number}} QuotaInfo

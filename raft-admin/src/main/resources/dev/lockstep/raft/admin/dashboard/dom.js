@@ -4,6 +4,11 @@
 /** @typedef {Record<string, string | number>} Attributes */
 /** @typedef {'good' | 'warn' | 'bad' | 'accent' | 'second' | 'plain'} Tone */
 
+/** A cell with more characters may wrap anywhere. Shorter ones stay whole when a long neighbor takes the width. */
+const SHORT_CELL = 12;
+/** A table with more columns needs the whole width of a desktop window. */
+const FEW_COLUMNS = 5;
+
 /** @param {string} id */
 export const byId = id => document.getElementById(id);
 
@@ -42,14 +47,18 @@ export const notice = (tone, title, ...body) =>
  * @template T
  * @param {T[]} rows
  * @param {string} empty the text to show if there are no rows
- * @param {[title: string, cell: (row: T) => Content, style?: 'number'][]} columns
+ * @param {[title: string, cell: (row: T) => Content, style?: 'number' | 'prose'][]} columns
  */
 export function table(rows, empty, columns) {
   if (rows.length === 0) return note(empty);
   const titles = columns.map(([title, , style = '']) => html('th', { scope: 'col', class: style }, title));
-  const body = rows.map(row =>
-    html('tr', {}, ...columns.map(([, cell, style = '']) => html('td', { class: style }, cell(row)))));
-  return html('table', {}, html('thead', {}, html('tr', {}, ...titles)), html('tbody', {}, ...body));
+  const body = rows.map(row => html('tr', {}, ...columns.map(([title, content, style = '']) => {
+    const cell = html('td', { class: style, 'data-title': title }, content(row));
+    cell.classList.toggle('long', style !== 'number' && cell.textContent.length > SHORT_CELL);
+    return cell;
+  })));
+  return html('div', { class: columns.length > FEW_COLUMNS ? 'table many' : 'table' },
+    html('table', {}, html('thead', {}, html('tr', {}, ...titles)), html('tbody', {}, ...body)));
 }
 
 /**

@@ -1,4 +1,4 @@
-// Faults, snapshot transfers and elections.
+// Past faults, snapshot transfers and elections.
 import { badge, html, note, show, table } from './dom.js';
 import { UNKNOWN, bytes, count, groupLink, plural, time } from './format.js';
 
@@ -6,17 +6,17 @@ import { UNKNOWN, bytes, count, groupLink, plural, time } from './format.js';
 export function showEvents({ nodes, elections }) {
   const faults = nodes
     .flatMap(({ node, info }) => (info?.faults ?? []).map(fault => ({ ...fault, node })))
-    // Active faults keep the order of the nodes, because their time changes with every report.
-    .sort((a, b) => Number(b.active) - Number(a.active) || (a.active ? 0 : b.atMillis - a.atMillis))
+    .filter(fault => !fault.active)
+    .sort((a, b) => b.atMillis - a.atMillis)
     .map(fault => describeFault(fault, fault.node));
-  show('faults', ...(faults.length ? faults : [note('No responding node reports a fault.')]));
+  show('faults', ...(faults.length ? faults : [note('No responding node reports one.')]));
 
   show('transfers', table(nodes.flatMap(node => node.info?.snapshotTransfers ?? []), 'None in progress.', [
     ['Group', transfer => groupLink(transfer.group)],
     ['Nodes', transfer => `${transfer.from} → ${transfer.to}`],
     ['Progress', ({ group, to, transferredBytes, totalBytes }) =>
       html('progress', { value: transferredBytes, max: totalBytes, 'aria-label': `${group} to ${to}` })],
-    ['Received', transfer => `${bytes(transfer.transferredBytes)} of ${bytes(transfer.totalBytes)}`, 'number'],
+    ['Received', transfer => `${bytes(transfer.transferredBytes)} of ${bytes(transfer.totalBytes)}`],
   ]));
 
   show('elections', table(elections, 'None observed.', [

@@ -5,6 +5,7 @@ import { bindCoordinationControls, refreshCoordination } from './coordination.js
 import { refreshDetail } from './detail.js';
 import { byId, notice, show } from './dom.js';
 import { showEvents } from './events.js';
+import { mergeFindings, showFindings } from './findings.js';
 import { nodeLink, time } from './format.js';
 import { bindGroupControls, refreshGroups } from './groups.js';
 import { showNodes } from './nodes.js';
@@ -35,7 +36,9 @@ async function refresh() {
   if (paused) return;
   cluster = response;
   show('cluster', cluster.cluster);
-  showNodes(cluster);
+  const findings = mergeFindings(cluster);
+  showNodes(cluster, findings);
+  showFindings(findings);
   showEvents(cluster);
   addSample(cluster);
   showCharts();

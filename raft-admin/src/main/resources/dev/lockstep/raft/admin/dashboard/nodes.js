@@ -1,29 +1,51 @@
 // The cluster's verdict and the table of nodes.
 import { badge, html, note, notice, show, table } from './dom.js';
-import { UNKNOWN, bytes, count, nodeLink, plural, roleBadge, words } from './format.js';
+import { findingsOf } from './findings.js';
+import { UNKNOWN, bytes, count, nodeLink, plural, roleBadge } from './format.js';
 
 /** @typedef {import('./api.js').ClusterInfo} ClusterInfo */
 /** @typedef {import('./api.js').ClusterNode} ClusterNode */
+/** @typedef {import('./findings.js').MergedFinding} MergedFinding */
 /** @typedef {[import('./dom.js').Tone, string]} Condition */
 
-/** @param {ClusterInfo} cluster */
-export function showNodes(cluster) {
+/** @type {(cluster: ClusterInfo, findings: MergedFinding[]) => void} */
+export function showNodes(cluster, findings) {
   const up = cluster.nodes.filter(node => node.info).length;
   const totals = `${up} of ${plural(cluster.nodes.length, 'node')} responding · ${plural(cluster.groups, 'group')}`;
-  show('verdict', notice(...verdict(cluster), `${totals} · ${cluster.reason}`));
+  const counts = [
+    tally(findings, 'CRITICAL', 'critical finding'),
+    tally(findings, 'WARNING', 'warning'),
+    tally(findings, 'NOT_CHECKED', 'check', ' could not run'),
+  ];
+  show('verdict', notice(...verdict(cluster, findings), [totals, ...counts, cluster.reason].filter(Boolean).join(' · ')));
   show('nodes', table(cluster.nodes, 'No nodes.', [
-    ['Node', node => html('strong', {}, nodeLink(node))],
+    ['Node', name],
     ['State', node => badge(...state(node))],
     ['Role', role],
     ['Term', node => count(node.info?.onlyGroup?.term), 'number'],
     ['Applied', node => count(node.info?.onlyGroup?.applied), 'number'],
     ['Lag (entries)', node => count(node.lagEntries), 'number'],
-    ['Memory', memory, 'number'],
+    ['Memory', memory],
     ['Fullest quota', quota, 'number'],
     ['Safe to stop', node => (node.safeToStop ? 'Yes' : 'No')],
-    ['Notes', node => note(notes(node))],
+    ['Notes', node => note(notes(node)), 'prose'],
   ]));
 }
+
+/** @type {(findings: MergedFinding[], severity: string, noun: string, suffix?: string) => string} */
+function tally(findings, severity, noun, suffix = '') {
+  const total = findings.filter(finding => finding.severity === severity).length;
+  return total ? plural(total, noun) + suffix : '';
+}
+
+/** @param {ClusterNode} node */
+function name(node) {
+  const zone = node.zone ? [html('div', { class: 'muted' }, `zone ${node.zone}`)] : [];
+  return html('span', {}, html('strong', {}, nodeLink(node)), ...zone);
+}
+
+/** @type {(findings: {severity: string}[], severity: string) => boolean} */
+const has = (findings, severity) => findings.some(finding => finding.severity === severity);
 
 /** @param {ClusterNode} node */
 function notes({ error, info, reason }) {
@@ -32,25 +54,29 @@ function notes({ error, info, reason }) {
     .filter(Boolean).join('; ');
 }
 
-/** @type {(cluster: ClusterInfo) => Condition} */
-function verdict({ groups, unavailableGroups, failuresTolerated, nodes }) {
+/** @type {(cluster: ClusterInfo, findings: MergedFinding[]) => Condition} */
+function verdict({ groups, unavailableGroups, failuresTolerated, nodes }, findings) {
   if (unavailableGroups > 0) return ['bad', `${plural(unavailableGroups, 'group')} without a confirmed quorum`];
+  const tolerated = failuresTolerated === 0 ? 'no further failure' : plural(failuresTolerated, 'node failure');
+  const margin = groups === 0 ? 'no groups are open' : `tolerates ${tolerated}`;
+  if (has(findings, 'CRITICAL')) return ['bad', `Critical: ${margin}`];
+  if (groups > 0 && failuresTolerated === 0) return ['warn', `Available, but ${margin}`];
+  if (has(findings, 'WARNING')) return ['warn', `Needs attention: ${margin}`];
   if (groups === 0) return ['plain', 'No groups are open'];
-  if (failuresTolerated === 0) return ['warn', 'Available, but tolerates no further failure'];
-  const margin = `tolerates ${plural(failuresTolerated, 'node failure')}`;
-  const healthy = nodes.every(node => ['good', 'plain'].includes(state(node)[0]));
-  return healthy ? ['good', `Healthy: ${margin}`] : ['warn', `Degraded: ${margin}`];
+  if (nodes.some(node => ['bad', 'warn'].includes(state(node)[0]))) return ['warn', `Degraded: ${margin}`];
+  return nodes.every(node => node.info?.findings) ? ['good', `Healthy: ${margin}`] : ['plain', `Available: ${margin}`];
 }
 
 /** @type {(node: ClusterNode) => Condition} */
 function state({ state, error, info }) {
   if (!info) return state === 'DOWN' ? ['bad', 'Down'] : ['warn', 'No report'];
-  if (info.disk !== 'WRITABLE') return ['bad', words(`DISK_${info.disk}`)];
-  if (!info.live) return ['bad', 'Failing'];
-  if (info.faults.some(fault => fault.active)) return ['bad', 'Fault'];
+  const findings = findingsOf(info);
+  if (has(findings, 'CRITICAL')) return ['bad', 'Critical'];
   if (info.draining) return ['plain', 'Draining'];
   if (!info.ready) return ['warn', 'Not ready'];
-  return error ? ['warn', 'Degraded'] : ['good', 'Ready'];
+  if (has(findings, 'WARNING')) return ['warn', 'Warning'];
+  if (error) return ['warn', 'Degraded'];
+  return info.findings ? ['good', 'Ready'] : ['plain', 'Not checked'];
 }
 
 /**
