@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +55,11 @@ final class OpenGroup implements RaftGroup {
     @Override
     public boolean isPending() {
         return handle.view().isPending();
+    }
+
+    @Override
+    public Set<NodeId> formerMembers() {
+        return handle.view().formerMembers();
     }
 
     @Override

@@ -13,6 +13,7 @@ import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -168,6 +169,14 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      */
     default boolean isPending() {
         return false;
+    }
+
+    /**
+     * Returns the nodes that this replica knows to have been removed from the group. Those that
+     * were not initial members are known only until the replica closes. Does not block.
+     */
+    default Set<NodeId> formerMembers() {
+        return Set.of();
     }
 
     /**

@@ -14,7 +14,7 @@ import java.util.TreeSet;
  *
  * @param closed for each stored group that is not assessed, the nodes that store it
  * @param unreported the assessed groups that no node reports any longer
- * @param unasked the nodes that did not report
+ * @param unasked the nodes that did not report, except those that were removed from their groups
  * @param unlisted those of {@code unasked} that are neither connected nor members of a known group
  */
 record Coverage(
@@ -47,8 +47,12 @@ record Coverage(
                     }
                 });
         closed.keySet().removeAll(assessed);
-        Set<String> unasked = new TreeSet<>(listed);
-        unasked.addAll(failed);
+        // A removed node stays among the configured peers, but nobody expects it to run.
+        Set<String> unasked = new TreeSet<>(failed);
+        for (NodeReport report : reports.values()) {
+            unasked.removeAll(Objects.requireNonNullElse(report.removed(), Set.<String>of()));
+        }
+        unasked.addAll(listed);
         unasked.removeAll(reports.keySet());
         return new Coverage(
                 closed,

@@ -4,6 +4,7 @@ import dev.lockstep.raft.admin.api.NodeInfo;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,13 +13,15 @@ import org.jspecify.annotations.Nullable;
  * @param lagEntries each peer's largest lag in the groups that the node leads
  * @param closed the groups that the node stores but has not opened; null from an older node
  * @param histories the history ID of each group that has one; null from an older node
+ * @param removed the former members of the node's groups; null from an older node
  */
 public record NodeReport(
         NodeInfo info,
         List<Replicas> replicas,
         Map<String, Long> lagEntries,
         @Nullable List<String> closed,
-        @Nullable Map<String, String> histories) {
+        @Nullable Map<String, String> histories,
+        @Nullable Set<String> removed) {
     /** The route that serves the report. */
     public static final String PATH = "/v1/peer/report";
 
@@ -26,6 +29,16 @@ public record NodeReport(
         Objects.requireNonNull(info, "info");
         replicas = List.copyOf(replicas);
         lagEntries = Map.copyOf(lagEntries);
+    }
+
+    /** Creates the report of an older node, which knows no former members. */
+    public NodeReport(
+            NodeInfo info,
+            List<Replicas> replicas,
+            Map<String, Long> lagEntries,
+            @Nullable List<String> closed,
+            @Nullable Map<String, String> histories) {
+        this(info, replicas, lagEntries, closed, histories, null);
     }
 
     /** The groups whose replicas on the node are in the same state. */

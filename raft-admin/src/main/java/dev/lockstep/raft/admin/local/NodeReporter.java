@@ -130,7 +130,9 @@ public final class NodeReporter {
         List<NodeReport.Replicas> replicas = new ArrayList<>();
         byState.forEach((state, names) -> replicas.add(new NodeReport.Replicas(state, names)));
         Map<String, String> histories = new TreeMap<>();
+        Set<String> removed = new TreeSet<>();
         for (RaftGroup group : groups) {
+            group.formerMembers().forEach(node -> removed.add(node.toString()));
             group.history()
                     .ifPresent(history -> histories.put(group.id().name(), history.toString()));
         }
@@ -139,7 +141,8 @@ public final class NodeReporter {
                 replicas,
                 lag,
                 host.unopened().stream().map(stored -> stored.group().name()).toList(),
-                histories);
+                histories,
+                removed);
     }
 
     private static boolean isWorkingVoter(GroupStatus status) {

@@ -27,6 +27,7 @@ class ClusterSafetyTest {
     private final Set<String> cutLinks = new TreeSet<>();
     private Map<String, GroupSafety> earlier = Map.of();
     private final Map<String, String> zones = new TreeMap<>();
+    private Set<String> removed = Set.of();
 
     @Test
     void zoneVerdictNamesTheGroupsAndZonesAtRisk() {
@@ -312,6 +313,20 @@ class ClusterSafetyTest {
         assertThat(info.reason()).contains("e cannot be asked");
     }
 
+    @Test
+    void removedNodeIsNotMissedUnlessAnotherGroupHasIt() {
+        group("g", voters("abc"), "abc");
+        errors.put("d", "it is down");
+        errors.put("spare", "it is down");
+        removed = Set.of("d");
+        ClusterInfo info = expect(1, "abc");
+        assertThat(info.unaskedNodes()).containsExactly("spare");
+        assertThat(info.reason()).contains("; spare cannot be asked");
+
+        group("h", voters("abd"), "ab");
+        assertThat(expect(0, "c").unaskedNodes()).containsExactly("d", "spare");
+    }
+
     private ClusterInfo expect(int tolerated, String safeToStop) {
         Map<String, NodeReport> reports = new TreeMap<>();
         hosts.forEach(
@@ -357,7 +372,8 @@ class ClusterSafetyTest {
                                     closed.get(node),
                                     histories.containsKey(node)
                                             ? Map.of("g", histories.get(node))
-                                            : null));
+                                            : null,
+                                    removed));
                 });
         ClusterSafety safety =
                 new ClusterSafety(

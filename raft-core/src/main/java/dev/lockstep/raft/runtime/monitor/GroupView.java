@@ -4,12 +4,17 @@ import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.time.LogClock;
 import dev.lockstep.raft.spi.Clock;
+import java.util.Collections;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +28,8 @@ public final class GroupView {
     private volatile RoleView roleView = new RoleView(Role.FOUNDING, 0, null, null);
     private volatile @Nullable Configuration configuration;
     private volatile @Nullable UUID history;
+    private volatile @Nullable Membership initial;
+    private volatile Set<NodeId> removed = Set.of();
     private volatile boolean pending;
     private volatile boolean mayAwaitVoters = true;
     private volatile boolean hasUnopenedVoters;
@@ -174,6 +181,7 @@ public final class GroupView {
         if (history == null) {
             Founding founding = core.foundingState().founding();
             history = founding != null && founding.complete() ? founding.uuid() : null;
+            initial = founding != null && founding.complete() ? founding.initial() : null;
             if (history == null) {
                 pending = core.isPending();
             }
@@ -247,8 +255,26 @@ public final class GroupView {
     }
 
     public void configurationChanged(Configuration next) {
+        Configuration before = configuration;
+        if (before != null) {
+            removed = notIn(next.membership(), before.membership());
+        }
         configuration = next;
         stateDifference = null; // the replica that differed may be gone
+    }
+
+    /** Returns the nodes that were initial members, or members since opening, and no longer are. */
+    public Set<NodeId> formerMembers() {
+        Configuration current = configuration;
+        Membership first = initial;
+        return current == null || first == null ? Set.of() : notIn(current.membership(), first);
+    }
+
+    private Set<NodeId> notIn(Membership current, Membership earlier) {
+        Set<NodeId> nodes = new TreeSet<>(removed);
+        earlier.replicas().forEach(replica -> nodes.add(replica.node()));
+        nodes.removeIf(node -> current.on(node) != null);
+        return nodes.isEmpty() ? Set.of() : Collections.unmodifiableSet(nodes);
     }
 
     public void warned(@Nullable Fault fault) {
