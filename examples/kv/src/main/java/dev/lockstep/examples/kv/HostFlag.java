@@ -30,6 +30,11 @@ record HostFlag(String name, String key, String label, String description) {
                             "NAME",
                             "This node's availability zone or rack (none)."),
                     new HostFlag(
+                            "--witnesses",
+                            "witnesses",
+                            "NODE,...",
+                            "The peers that vote but store no data and have no Redis port."),
+                    new HostFlag(
                             "--listed-peers-only",
                             "transport.listed-peers-only",
                             "",

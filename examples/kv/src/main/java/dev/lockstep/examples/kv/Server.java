@@ -2,9 +2,12 @@ package dev.lockstep.examples.kv;
 
 import dev.lockstep.examples.kv.command.Version;
 import dev.lockstep.examples.kv.protocol.MemorySize;
+import dev.lockstep.raft.config.AdminConfig;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
+import dev.lockstep.raft.node.RaftHost;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetSocketAddress;
@@ -193,41 +196,10 @@ public final class Server implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        HostConfig host;
-        KvNode running;
         try {
-            ServerConfig sources = (ServerConfig) spec.defaultValueProvider();
-            host = sources.load();
-            InetSocketAddress redis = address("--bind", bind, "--redis-port", redisPort);
-            InetSocketAddress http =
-                    httpPort == null
-                            ? null
-                            : address("--http-bind", httpBind, "--http-port", httpPort);
-            running =
-                    KvNode.start(
-                            host,
-                            applicationVersion(),
-                            founders(founders, host.node(), host.peers()),
-                            redis,
-                            http,
-                            maxMemoryBytes(),
-                            clients.load(sources),
-                            started -> started.reportCertificates(clients::certificates),
-                            ExitOnJvmError.withCode(CommandLine.ExitCode.SOFTWARE));
+            start();
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
-        }
-        NodeId node = host.node();
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node, running), "shutdown"));
-        log.info(
-                "Node {} of cluster {} is listening for Redis clients on {}:{}, data in {}",
-                node,
-                host.cluster(),
-                bind,
-                running.redisPort(),
-                host.directory());
-        if (httpPort != null) {
-            log.info("Node {} is listening for HTTP on {}:{}", node, httpBind, running.httpPort());
         }
         if (exitsWithStdin) {
             while (System.in.read() >= 0) {
@@ -239,6 +211,60 @@ public final class Server implements Callable<Integer> {
         return CommandLine.ExitCode.OK;
     }
 
+    private void start() throws IOException {
+        ServerConfig sources = (ServerConfig) spec.defaultValueProvider();
+        HostConfig host = sources.load();
+        InetSocketAddress redis = address("--bind", bind, "--redis-port", redisPort);
+        InetSocketAddress http =
+                httpPort == null ? null : address("--http-bind", httpBind, "--http-port", httpPort);
+        ExitOnJvmError exit = ExitOnJvmError.withCode(CommandLine.ExitCode.SOFTWARE);
+        if (host.isWitness()) {
+            startWitness(host, http, exit);
+            return;
+        }
+        KvNode running =
+                KvNode.start(
+                        host,
+                        applicationVersion(),
+                        founders(founders, host.node(), host.peers()),
+                        redis,
+                        http,
+                        maxMemoryBytes(),
+                        clients.load(sources),
+                        started -> started.reportCertificates(clients::certificates),
+                        exit);
+        NodeId node = host.node();
+        Runtime.getRuntime()
+                .addShutdownHook(new Thread(() -> stop(node, running::close), "shutdown"));
+        log.info(
+                "Node {} of cluster {} is listening for Redis clients on {}:{}, data in {}",
+                node,
+                host.cluster(),
+                bind,
+                running.redisPort(),
+                host.directory());
+        if (httpPort != null) {
+            log.info("Node {} is listening for HTTP on {}:{}", node, httpBind, running.httpPort());
+        }
+    }
+
+    private static void startWitness(
+            HostConfig config, @Nullable InetSocketAddress http, ExitOnJvmError exit)
+            throws IOException {
+        RaftHost.Builder builder = config.witnessBuilder().extension(exit);
+        if (http != null) {
+            builder.extension(AdminConfig.builder(config).listen(http).build());
+        }
+        RaftHost host = builder.start();
+        NodeId node = config.node();
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node, host::close), "shutdown"));
+        log.info(
+                "Node {} of cluster {} is a witness, without a Redis port, data in {}",
+                node,
+                config.cluster(),
+                config.directory());
+    }
+
     private long maxMemoryBytes() {
         OptionalLong bytes = MemorySize.parse(maxMemory);
         if (bytes.isEmpty()) {
@@ -248,7 +274,7 @@ public final class Server implements Callable<Integer> {
         return bytes.getAsLong();
     }
 
-    private static void stop(NodeId node, KvNode running) {
+    private static void stop(NodeId node, Closeable running) {
         log.info("Stopping node {}", node);
         try {
             running.close();
