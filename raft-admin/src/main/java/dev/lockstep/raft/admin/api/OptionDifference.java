@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 public record OptionDifference(String key, Map<String, String> values) {
     /**
      * Compares the nodes' options, and returns the host's keys before those of groups. It skips
-     * {@code election-priority}, which is meant to differ.
+     * {@code election-priority}, which is meant to differ, and the memory budget of a witness.
      */
     public static List<OptionDifference> among(Collection<OptionsInfo> nodes) {
         Map<String, Map<String, String>> hosts = new TreeMap<>();
@@ -60,6 +60,9 @@ public record OptionDifference(String key, Map<String, String> values) {
 
     private static void put(
             Map<String, Map<String, String>> options, String key, OptionsInfo node, String value) {
+        if (node.witness() && key.equals("memory-bytes")) {
+            return;
+        }
         options.computeIfAbsent(key, unused -> new TreeMap<>()).put(node.node(), value);
     }
 

@@ -13,13 +13,25 @@ import java.util.Map;
  * @param changed the values that were set at run time and that a restart discards; a group's keys
  *     have the form {@code groups.NAME.KEY}
  * @param changeable the keys that can be set at run time
+ * @param witness whether the node has groups and is a witness of each
  */
 public record OptionsInfo(
         String node,
         Map<String, String> values,
         Map<String, Map<String, String>> groups,
         Map<String, String> changed,
-        List<String> changeable) {
+        List<String> changeable,
+        boolean witness) {
     /** The route that returns this record. */
     public static final String PATH = "/v1/options";
+
+    /** Creates the options of a node that is not a witness. */
+    public OptionsInfo(
+            String node,
+            Map<String, String> values,
+            Map<String, Map<String, String>> groups,
+            Map<String, String> changed,
+            List<String> changeable) {
+        this(node, values, groups, changed, changeable, false);
+    }
 }

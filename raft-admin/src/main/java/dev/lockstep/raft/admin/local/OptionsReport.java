@@ -2,7 +2,11 @@ package dev.lockstep.raft.admin.local;
 
 import dev.lockstep.raft.admin.api.OptionsInfo;
 import dev.lockstep.raft.admin.api.OptionsRequest;
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.node.EffectiveOptions;
+import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +50,23 @@ public final class OptionsReport {
                 options.values(),
                 options.groups(),
                 options.changed(),
-                options.changeable());
+                options.changeable(),
+                isWitness(host));
+    }
+
+    private static boolean isWitness(RaftHost host) {
+        List<RaftGroup> groups = host.groups();
+        return groups.stream().anyMatch(group -> isWitness(group, host.identity().node()))
+                && groups.stream()
+                        .allMatch(
+                                group ->
+                                        group.members() == null
+                                                || isWitness(group, host.identity().node()));
+    }
+
+    private static boolean isWitness(RaftGroup group, NodeId node) {
+        Configuration members = group.members();
+        ReplicaId self = members == null ? null : members.membership().on(node);
+        return self != null && self.isWitness();
     }
 }
