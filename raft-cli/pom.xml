@@ -19,6 +19,8 @@
         <!-- The tests are short: starting more JVMs would cost more than it saves. -->
         <lockstep.forks>1</lockstep.forks>
         <build-helper-plugin.version>3.6.2</build-helper-plugin.version>
+        <!-- The tests log through Logback. -->
+        <maven.test.dependency.excludes>org.slf4j:slf4j-simple</maven.test.dependency.excludes>
         <shade-plugin.version>3.6.2</shade-plugin.version>
     </properties>
 
@@ -29,7 +31,17 @@
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
+            <artifactId>raft-config</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
             <artifactId>raft-storage-tools</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>org.slf4j</groupId>
+            <artifactId>slf4j-simple</artifactId>
+            <scope>runtime</scope>
+            <optional>true</optional>
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
@@ -59,29 +71,7 @@
                 <configuration>
                     <outputFile>${project.build.directory}/lockstep.jar</outputFile>
                     <createDependencyReducedPom>false</createDependencyReducedPom>
-                    <artifactSet>
-                        <includes>
-                            <include>dev.lockstep:*</include>
-                            <include>com.google.code.gson:gson</include>
-                            <include>info.picocli:picocli</include>
-                            <include>org.slf4j:slf4j-api</include>
-                        </includes>
-                    </artifactSet>
-                    <!-- Of the modules that need Netty, only the API's records and the PEM parser are used. -->
                     <filters>
-                        <filter>
-                            <artifact>dev.lockstep:raft-admin</artifact>
-                            <includes>
-                                <include>**/admin/api/*</include>
-                            </includes>
-                        </filter>
-                        <filter>
-                            <artifact>dev.lockstep:raft-transport-netty</artifact>
-                            <includes>
-                                <include>**/tls/Pem*</include>
-                                <include>**/tls/CertificateChains*</include>
-                            </includes>
-                        </filter>
                         <filter>
                             <artifact>*:*</artifact>
                             <excludes>
@@ -91,6 +81,7 @@
                         </filter>
                     </filters>
                     <transformers>
+                        <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
                         <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
                             <mainClass>dev.lockstep.raft.cli.Main</mainClass>
                             <manifestEntries>

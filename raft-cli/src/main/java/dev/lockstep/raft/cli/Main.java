@@ -30,7 +30,7 @@ public final class Main {
      * Runs a command, then exits the JVM with one of the codes that {@code lockstep help} lists.
      */
     public static void main(String[] arguments) {
-        System.setProperty("slf4j.internal.verbosity", "ERROR"); // the jar has no logging backend
+        configureLogging(arguments.length > 0 && arguments[0].equals("witness"));
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
         Thread command = Thread.currentThread();
@@ -39,6 +39,20 @@ public final class Main {
         int code = execute(System.getenv(), out, err, stderrIsTerminal(), arguments);
         finished.countDown();
         System.exit(code);
+    }
+
+    /** Only the witness logs. The other commands print their results and errors. */
+    private static void configureLogging(boolean isOn) {
+        Map.of(
+                        "defaultLogLevel", isOn ? "info" : "off",
+                        "showDateTime", "true",
+                        "dateTimeFormat", "yyyy-MM-dd'T'HH:mm:ss.SSSXXX",
+                        "showShortLogName", "true")
+                .forEach(
+                        (key, value) ->
+                                System.getProperties()
+                                        .putIfAbsent("org.slf4j.simpleLogger." + key, value));
+        System.setProperty("slf4j.internal.verbosity", "ERROR");
     }
 
     /** On Ctrl-C, gives a backup a moment to delete its temporary file. */
@@ -75,7 +89,7 @@ public final class Main {
             boolean terminal,
             String[] arguments) {
         try {
-            return commandLine(new Connection(environment), new Output(out, err, terminal))
+            return commandLine(environment, new Output(out, err, terminal))
                     .setOut(out)
                     .setErr(err)
                     .execute(expandHelp(arguments));
@@ -98,7 +112,8 @@ public final class Main {
         return words.toArray(String[]::new);
     }
 
-    private static CommandLine commandLine(Connection connection, Output output) {
+    private static CommandLine commandLine(Map<String, String> environment, Output output) {
+        Connection connection = new Connection(environment);
         CommandLine storage =
                 dev.lockstep.raft.storage.tools.Main.commandLine().setCommandName("storage");
         storage.getCommandSpec().removeSubcommand("help"); // it cannot inherit --help
@@ -115,6 +130,7 @@ public final class Main {
                         .addSubcommand(new MapCommand(connection, output))
                         .addSubcommand(new LatchesCommand(connection, output))
                         .addSubcommand(new AtomicLongsCommand(connection, output))
+                        .addSubcommand(new WitnessCommand(environment, output))
                         .addSubcommand(storage)
                         .registerConverter(NodeId.class, converter(NodeId::of))
                         .registerConverter(GroupId.class, converter(GroupId::of))
