@@ -1,8 +1,8 @@
 package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.model.Fault;
-import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.HostFinding.Severity;
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.RaftOptions;
@@ -14,6 +14,7 @@ import dev.lockstep.raft.runtime.health.ReadinessCheck;
 import dev.lockstep.raft.runtime.health.Refusals;
 import dev.lockstep.raft.runtime.health.ResourceChecks;
 import dev.lockstep.raft.runtime.health.VolumeCheck;
+import dev.lockstep.raft.runtime.health.ZoneCheck;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.spi.Clock;
@@ -43,6 +44,7 @@ public final class HostFindings {
     private final HostInspector inspector;
     private final OptionChanger options;
     private final Refusals refusals;
+    private final CapabilityTable capabilities;
     private final VolumeCheck volumes;
     private final List<Supplier<List<HostFinding>>> sources = new CopyOnWriteArrayList<>();
     private final List<Supplier<PortCertificates>> ports = new CopyOnWriteArrayList<>();
@@ -53,12 +55,14 @@ public final class HostFindings {
             Clock clock,
             HostInspector inspector,
             OptionChanger options,
-            Refusals refusals) {
+            Refusals refusals,
+            CapabilityTable capabilities) {
         this.self = store.identity().node();
         this.clock = clock;
         this.inspector = inspector;
         this.options = options;
         this.refusals = refusals;
+        this.capabilities = capabilities;
         volumes = new VolumeCheck("lockstep-" + self + "-volumes", store::volumes);
         ports.add(
                 () ->
@@ -162,6 +166,7 @@ public final class HostFindings {
                         : HostFinding.ok(ReadinessCheck.NAME, "all groups are ready"));
         all.addAll(MemberChecks.connections(members.values(), self, inspector.connectedPeers()));
         all.addAll(MemberChecks.voters(members));
+        all.addAll(ZoneCheck.run(members, inspector.connectedPeers(), capabilities::zone));
         all.addAll(ResourceChecks.quotas(quotas));
     }
 

@@ -307,7 +307,9 @@ public final class HostRuntime {
                         failStop,
                         open.values(),
                         () -> shutdown);
-        findings = new HostFindings(store, transport, clock, inspector, optionChanger, refusals);
+        findings =
+                new HostFindings(
+                        store, transport, clock, inspector, optionChanger, refusals, capabilities);
         Runnable report =
                 new FailureReporter(self.node(), failStop, groups, listener, this::groupsHalted);
         if (workers.canStall()) {

@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
-import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.HostFinding.Severity;
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.QuotaUse;
@@ -33,6 +33,7 @@ import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -151,8 +152,29 @@ class ChecksTest {
             groups.put("g" + i, view);
         }
         only(MemberChecks.voters(groups), WARNING, "100000 groups have 2 voters");
+        AtomicInteger lookups = new AtomicInteger();
+        only(
+                ZoneCheck.run(groups, List.of(), node -> "z" + lookups.incrementAndGet()),
+                WARNING,
+                "and 99997 more would not survive");
+        assertThat(lookups).hasValueLessThan(10);
         only(FaultCheck.run(groups), CRITICAL, "and 99997 more: BUG: message 0");
         assertThat(ReadinessCheck.run(groups, name -> "has a fault", false)).isEmpty();
+    }
+
+    @Test
+    void zonesAreCheckedOnceAnyHostNamesOne() {
+        Map<String, GroupView> groups = Map.of("g", view(List.of("a", "b", "c"), List.of("d")));
+        Map<String, String> zones = new TreeMap<>();
+        Supplier<List<HostFinding>> check =
+                () -> ZoneCheck.run(groups, List.of(), node -> zones.get(node.value()));
+        only(check.get(), OK, "no member names a zone");
+        zones.putAll(Map.of("a", "x", "b", "y", "d", "z"));
+        only(check.get(), WARNING, "group g may not survive the loss of a zone (no known zone: c)");
+        zones.put("c", "x");
+        only(check.get(), WARNING, "group g would not survive the loss of zone x");
+        zones.put("c", "z");
+        only(check.get(), OK, "every group");
     }
 
     @Test
