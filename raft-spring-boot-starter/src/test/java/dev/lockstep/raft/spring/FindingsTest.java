@@ -117,11 +117,7 @@ class FindingsTest {
         cluster.hosts.get("n1").group("main").awaitReady().join();
         plantFaults(all);
         plantRisks(all);
-        assertThat(all.stream().map(Expected::check))
-                .containsAll(
-                        HostFinding.CHECKS.stream()
-                                .filter(check -> !check.equals("zones"))
-                                .toList());
+        assertThat(all.stream().map(Expected::check)).containsAll(HostFinding.CHECKS);
 
         SOON.untilAsserted(
                 () -> {
@@ -163,6 +159,7 @@ class FindingsTest {
 
     private void configure(String node, RaftHost.Builder builder) {
         builder.options(RaftOptions.defaults().with().compareStateEvery(5).build());
+        builder.zone(node.equals("n3") ? "west" : "east");
         if (node.equals("n2")) {
             builder.extension(ScheduledBackups.to(directory.resolve("absent")).build());
         }
@@ -241,6 +238,7 @@ class FindingsTest {
         cluster.stop("n4");
         all.add(new Expected("nodes", "WARNING", "no connection to the member n4"));
         all.add(new Expected("nodes", "WARNING", "it cannot be asked"));
+        all.add(new Expected("zones", "WARNING", "would not survive the loss of zone east"));
         all.add(new Expected("backup", "WARNING", "The last attempt failed"));
 
         cluster.freeBytes.put("n1", 1024L);
@@ -361,6 +359,7 @@ class FindingsTest {
                 node,
                 peers,
                 builder -> {
+                    builder.zone("zone-of-" + node);
                     if (node.equals("n1")) {
                         builder.extension(ScheduledBackups.to(backups).build());
                     }
