@@ -103,7 +103,7 @@ class DashboardBrowserTest {
         String viewer = leader.equals("n1") ? "n2" : "n1";
         tab.open(nodes.get(viewer).admin().url() + "/#group=orders");
         sees("#verdict", "3 of 3 nodes responding");
-        editCluster("cluster.nodes.forEach(({ info }) => info && (info.findings = []));");
+        editCluster("findings = [];");
         sees("#verdict", "Healthy: tolerates 1 node failure");
         sees("#nodes", leader + "\tReady\tLeader");
         sees("#detail", "Caught up");
@@ -150,12 +150,12 @@ class DashboardBrowserTest {
     private void showsTheFindingsOfAllNodes() throws IOException {
         editCluster(
                 """
-                cluster.nodes.forEach(({ info }) => info.findings = [
-                  { check: 'disk', severity: 'OK', message: 'passed' },
-                  { check: 'clocks', severity: 'NOT_CHECKED', message: 'no sample' },
-                  { check: 'backup', severity: 'WARNING', message: 'failed', remedy: 'free space' }]);
-                cluster.nodes[2].info.findings.push(
-                  { check: 'faults', severity: 'CRITICAL', code: 'DISK_FULL', message: 'full' });
+                const nodes = ['n1', 'n2', 'n3'];
+                findings = [
+                  { check: 'disk', severity: 'OK', nodes, message: 'passed' },
+                  { check: 'clock', severity: 'NOT_CHECKED', nodes, message: 'no sample' },
+                  { check: 'backup', severity: 'WARNING', nodes, message: 'failed', remedy: 'free space' },
+                  { check: 'faults', severity: 'CRITICAL', nodes: ['n3'], code: 'DISK_FULL', message: 'full' }];
                 """);
         sees("#verdict", "Critical: ", "1 critical finding · 1 warning · 1 check could not run");
         assertThat(tab.text("#findings p"))
@@ -164,15 +164,15 @@ class DashboardBrowserTest {
                                 + "Warning backup on n1, n2, n3,failed,Remedy: free space");
         assertThat(tab.text("#unchecked")).isEqualTo("1 check could not run");
         tab.click("#unchecked summary");
+        sees("#unchecked", "no sample");
 
         editCluster(
                 """
-                cluster.nodes.forEach(({ info }) => info.findings = []);
+                findings = [];
                 delete cluster.nodes[0].info.findings;
                 """);
         sees("#verdict", "Available: tolerates 1 node failure");
         sees("#nodes", "n1\tNot checked");
-        sees("#unchecked", "on n1", "older release");
         editCluster("");
     }
 
@@ -188,8 +188,8 @@ class DashboardBrowserTest {
                 info.problems = [message];
                 info.faults.push(
                   { code: 'DISK_FULL', group, message, remedy: message, atMillis: 0, times: 1 });
-                info.findings = [
-                  { check: 'disk', severity: 'WARNING', group, message, remedy: message }];
+                findings = [
+                  { check: 'disk', severity: 'WARNING', nodes: ['n1'], group, message, remedy: message }];
                 info.snapshotTransfers = [
                   { group, from: 'n1', to: 'n2', transferredBytes: 1e9, totalBytes: 1e12 }];
                 """,
@@ -213,7 +213,16 @@ class DashboardBrowserTest {
                 """
                 (text, url) => {
                   const cluster = JSON.parse(text);
-                  if (url.startsWith('v1/cluster')) { %s }
+                  if (url.startsWith('v1/cluster')) {
+                    let findings;
+                    %s
+                    window.editedFindings = findings;
+                    // A changed state makes the page ask for the findings at once.
+                    const edit = JSON.stringify(findings ?? null);
+                    cluster.nodes.forEach(({ info }) => info?.ready && (info.ready = edit));
+                  } else if (url.startsWith('v1/doctor')) {
+                    cluster.findings = window.editedFindings ?? cluster.findings;
+                  }
                   return JSON.stringify(cluster).replace(/\\bn[123]\\b/g, '$&%s')
                     .replace(/"(commit|applied|snapshot|match|lagEntries)":\\d+/g, '"$1":9e10');
                 }"""

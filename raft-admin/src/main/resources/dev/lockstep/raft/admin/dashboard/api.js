@@ -7,8 +7,8 @@
  *   lagEntries: number, zone?: string, info?: NodeInfo}} ClusterNode
  * @typedef {{live: boolean, ready: boolean, problems: string[], draining: boolean, disk: string, groups: number,
  *   leading: number, onlyGroup?: GroupInfo, connectedPeers: string[], activity: Activity, faults: FaultInfo[],
- *   snapshotTransfers: TransferInfo[], memory?: MemoryInfo, pendingGroups?: string[], findings?: Finding[]}} NodeInfo
- * @typedef {{check: string, severity: string, code?: string, group?: string, message: string,
+ *   snapshotTransfers: TransferInfo[], memory?: MemoryInfo, pendingGroups?: string[], findings?: object[]}} NodeInfo
+ * @typedef {{check: string, severity: string, nodes: string[], code?: string, group?: string, message: string,
  *   remedy?: string}} Finding
  * @typedef {{limitBytes: number, usedBytes: number, bytesByUse: Record<string, number>,
  *   quotas: QuotaInfo[]}} MemoryInfo

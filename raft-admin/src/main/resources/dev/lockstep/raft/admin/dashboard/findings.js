@@ -1,75 +1,60 @@
-// The findings that the nodes report. The nodes judge their health; this page only merges and sorts the results.
+// The cluster's findings. The nodes judge their health; this page only sorts and shows the results.
+import { get } from './api.js';
 import { badge, byId, html, note, show } from './dom.js';
 import { groupLink, plural, words } from './format.js';
 
 /** @typedef {import('./api.js').Finding} Finding */
-/**
- * @typedef {{check: string, severity: string, message: string, nodes: Set<string>, codes: Set<string>,
- *   groups: Set<string>, remedies: Set<string>}} MergedFinding
- */
+
+const POLL_MILLIS = 5000;
 
 /** @type {Record<string, import('./dom.js').Tone>} worst first */
 const TONES = { CRITICAL: 'bad', WARNING: 'warn', NOT_CHECKED: 'plain' };
 
-/**
- * Returns a node's findings other than passed checks. A severity that only a newer release knows is a warning.
- * @type {(info: import('./api.js').NodeInfo) => Finding[]}
- */
-export const findingsOf = info => (info.findings ?? findingsOfOlderRelease(info))
-  .filter(({ severity }) => severity !== 'OK')
-  .map(finding => (finding.severity in TONES ? finding : { ...finding, severity: 'WARNING' }));
+/** @type {(message: string) => Finding[]} */
+const notChecked = message => [{ check: 'all', severity: 'NOT_CHECKED', nodes: [], message }];
 
-/** @type {(info: import('./api.js').NodeInfo) => Finding[]} */
-function findingsOfOlderRelease({ faults, problems, live, draining }) {
-  const expected = live && draining;
-  return [
-    ...faults.filter(fault => fault.active).map(fault => ({ ...fault, check: 'faults', severity: 'CRITICAL' })),
-    ...(expected ? [] : problems).map(message => ({ check: 'ready', severity: live ? 'WARNING' : 'CRITICAL', message })),
-    {
-      check: 'other checks',
-      severity: 'NOT_CHECKED',
-      message: 'The node runs an older release, which reports only its faults and readiness.',
-    },
-  ];
-}
+let latest = notChecked('The checks have not finished yet.');
+let askedAt = 0;
+let askedFor = '';
+let asking = false;
+
+/** Returns the latest findings other than passed checks, worst first. */
+export const findings = () => latest;
 
 /**
- * Returns the findings of all responding nodes, worst first. Several nodes may report the same one.
+ * Runs the checks again if they are old or a node's state has changed. They ask every node, so they run less often
+ * than the page's other requests.
  * @param {import('./api.js').ClusterInfo} cluster
  */
-export function mergeFindings({ nodes }) {
-  /** @type {Map<string, MergedFinding>} */
-  const merged = new Map();
-  for (const { node, info } of nodes) {
-    for (const { check, severity, message, code, group, remedy } of info ? findingsOf(info) : []) {
-      const key = JSON.stringify([check, severity, message]);
-      const finding = merged.get(key)
-        ?? { check, severity, message, nodes: new Set(), codes: new Set(), groups: new Set(), remedies: new Set() };
-      merged.set(key, finding);
-      finding.nodes.add(node);
-      if (code) finding.codes.add(code);
-      if (group) finding.groups.add(group);
-      if (remedy) finding.remedies.add(remedy);
-    }
+export async function refreshFindings({ nodes, unavailableGroups }) {
+  const states = JSON.stringify([unavailableGroups, nodes.map(node => [node.state, node.error, node.info?.ready])]);
+  if (asking || (states === askedFor && Date.now() - askedAt < POLL_MILLIS)) return;
+  [asking, askedFor, askedAt] = [true, states, Date.now()];
+  try {
+    /** @type {{findings: Finding[]}} */
+    const diagnosis = await get('doctor');
+    latest = Object.keys(TONES).flatMap(severity => diagnosis.findings.filter(each => each.severity === severity));
+  } catch (error) {
+    latest = notChecked(`The checks could not run (${error.message}).`);
+  } finally {
+    asking = false;
   }
-  return Object.keys(TONES).flatMap(severity => [...merged.values()].filter(each => each.severity === severity));
 }
 
-/** @param {MergedFinding[]} findings */
-export function showFindings(findings) {
-  const alarms = findings.filter(({ severity }) => severity !== 'NOT_CHECKED');
-  const unchecked = findings.filter(({ severity }) => severity === 'NOT_CHECKED');
-  show('findings', ...(alarms.length ? alarms.map(describe) : [note('No responding node reports a problem.')]));
+export function showFindings() {
+  const alarms = latest.filter(({ severity }) => severity !== 'NOT_CHECKED');
+  const unchecked = latest.filter(({ severity }) => severity === 'NOT_CHECKED');
+  show('findings', ...(alarms.length ? alarms.map(describe) : [note('The checks that ran found no problem.')]));
   byId('unchecked').hidden = unchecked.length === 0;
   show('unchecked-count', `${plural(unchecked.length, 'check')} could not run`);
   show('unchecked-list', ...unchecked.map(describe));
 }
 
-/** @param {MergedFinding} finding */
-function describe({ check, severity, message, nodes, codes, groups, remedies }) {
+/** @param {Finding} finding */
+function describe({ check, severity, message, nodes, code, group, remedy }) {
   return html('div', { class: 'fault' },
-    html('p', {}, badge(TONES[severity], words(severity)), ' ', html('strong', {}, [...codes].join(', ') || check),
-      ` on ${[...nodes].join(', ')}`, ...[...groups].flatMap(group => [' · ', groupLink(group)])),
+    html('p', {}, badge(TONES[severity], words(severity)), ' ', html('strong', {}, code ?? check),
+      nodes.length ? ` on ${nodes.join(', ')}` : '', ...(group ? [' · ', groupLink(group)] : [])),
     html('p', {}, message),
-    ...[...remedies].map(remedy => note(`Remedy: ${remedy}`)));
+    ...(remedy ? [note(`Remedy: ${remedy}`)] : []));
 }

@@ -5,7 +5,7 @@ import { bindCoordinationControls, refreshCoordination } from './coordination.js
 import { refreshDetail } from './detail.js';
 import { byId, notice, show } from './dom.js';
 import { showEvents } from './events.js';
-import { mergeFindings, showFindings } from './findings.js';
+import { findings, refreshFindings, showFindings } from './findings.js';
 import { nodeLink, time } from './format.js';
 import { bindGroupControls, refreshGroups } from './groups.js';
 import { showNodes } from './nodes.js';
@@ -36,9 +36,8 @@ async function refresh() {
   if (paused) return;
   cluster = response;
   show('cluster', cluster.cluster);
-  const findings = mergeFindings(cluster);
-  showNodes(cluster, findings);
-  showFindings(findings);
+  showHealth();
+  refreshFindings(cluster).then(() => paused || showHealth()); // a slow node must not delay the page
   showEvents(cluster);
   addSample(cluster);
   showCharts();
@@ -46,6 +45,11 @@ async function refresh() {
   failure = '';
   showFreshness();
   await Promise.all([refreshGroups(cluster), refreshDetail(), refreshCoordination()]);
+}
+
+function showHealth() {
+  showNodes(cluster, findings());
+  showFindings();
 }
 
 function showFreshness() {

@@ -1,14 +1,13 @@
 // The cluster's verdict and the table of nodes.
 import { badge, html, note, notice, show, table } from './dom.js';
-import { findingsOf } from './findings.js';
 import { UNKNOWN, bytes, count, nodeLink, plural, roleBadge } from './format.js';
 
 /** @typedef {import('./api.js').ClusterInfo} ClusterInfo */
 /** @typedef {import('./api.js').ClusterNode} ClusterNode */
-/** @typedef {import('./findings.js').MergedFinding} MergedFinding */
+/** @typedef {import('./api.js').Finding} Finding */
 /** @typedef {[import('./dom.js').Tone, string]} Condition */
 
-/** @type {(cluster: ClusterInfo, findings: MergedFinding[]) => void} */
+/** @type {(cluster: ClusterInfo, findings: Finding[]) => void} */
 export function showNodes(cluster, findings) {
   const up = cluster.nodes.filter(node => node.info).length;
   const totals = `${up} of ${plural(cluster.nodes.length, 'node')} responding · ${plural(cluster.groups, 'group')}`;
@@ -20,7 +19,7 @@ export function showNodes(cluster, findings) {
   show('verdict', notice(...verdict(cluster, findings), [totals, ...counts, cluster.reason].filter(Boolean).join(' · ')));
   show('nodes', table(cluster.nodes, 'No nodes.', [
     ['Node', name],
-    ['State', node => badge(...state(node))],
+    ['State', node => badge(...state(node, findings))],
     ['Role', role],
     ['Term', node => count(node.info?.onlyGroup?.term), 'number'],
     ['Applied', node => count(node.info?.onlyGroup?.applied), 'number'],
@@ -32,7 +31,7 @@ export function showNodes(cluster, findings) {
   ]));
 }
 
-/** @type {(findings: MergedFinding[], severity: string, noun: string, suffix?: string) => string} */
+/** @type {(findings: Finding[], severity: string, noun: string, suffix?: string) => string} */
 function tally(findings, severity, noun, suffix = '') {
   const total = findings.filter(finding => finding.severity === severity).length;
   return total ? plural(total, noun) + suffix : '';
@@ -54,7 +53,7 @@ function notes({ error, info, reason }) {
     .filter(Boolean).join('; ');
 }
 
-/** @type {(cluster: ClusterInfo, findings: MergedFinding[]) => Condition} */
+/** @type {(cluster: ClusterInfo, findings: Finding[]) => Condition} */
 function verdict({ groups, unavailableGroups, failuresTolerated, nodes }, findings) {
   if (unavailableGroups > 0) return ['bad', `${plural(unavailableGroups, 'group')} without a confirmed quorum`];
   const tolerated = failuresTolerated === 0 ? 'no further failure' : plural(failuresTolerated, 'node failure');
@@ -63,14 +62,15 @@ function verdict({ groups, unavailableGroups, failuresTolerated, nodes }, findin
   if (groups > 0 && failuresTolerated === 0) return ['warn', `Available, but ${margin}`];
   if (has(findings, 'WARNING')) return ['warn', `Needs attention: ${margin}`];
   if (groups === 0) return ['plain', 'No groups are open'];
-  if (nodes.some(node => ['bad', 'warn'].includes(state(node)[0]))) return ['warn', `Degraded: ${margin}`];
-  return nodes.every(node => node.info?.findings) ? ['good', `Healthy: ${margin}`] : ['plain', `Available: ${margin}`];
+  if (nodes.some(node => ['bad', 'warn'].includes(state(node, findings)[0]))) return ['warn', `Degraded: ${margin}`];
+  const checked = nodes.every(node => node.info?.findings) && !findings.some(({ check }) => check === 'all');
+  return checked ? ['good', `Healthy: ${margin}`] : ['plain', `Available: ${margin}`];
 }
 
-/** @type {(node: ClusterNode) => Condition} */
-function state({ state, error, info }) {
+/** @type {(node: ClusterNode, all: Finding[]) => Condition} */
+function state({ node, state, error, info }, all) {
   if (!info) return state === 'DOWN' ? ['bad', 'Down'] : ['warn', 'No report'];
-  const findings = findingsOf(info);
+  const findings = all.filter(({ nodes }) => nodes.includes(node));
   if (has(findings, 'CRITICAL')) return ['bad', 'Critical'];
   if (info.draining) return ['plain', 'Draining'];
   if (!info.ready) return ['warn', 'Not ready'];
