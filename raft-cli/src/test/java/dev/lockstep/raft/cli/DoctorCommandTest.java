@@ -75,7 +75,7 @@ class DoctorCommandTest {
                     assertThat(quiescent).hasSize(3);
                     int before = wakesAndWrites.get();
                     assertThat(
-                                    run("doctor --skip certificates,backup," + MACHINE)
+                                    run("doctor --skip backup," + MACHINE)
                                             .prints("no warnings")
                                             .out()
                                             .lines())
@@ -83,7 +83,7 @@ class DoctorCommandTest {
                     Run all = run("doctor --verbose").fails(1, "");
                     assertThat(all.out())
                             .contains(
-                                    "WARNING [certificates] n1, n2, n3: the admin port's certificate CN=localhost expires",
+                                    "ok [certificates] n1, n2, n3: the first certificate expires at",
                                     "no node schedules backups",
                                     "Remedy: ",
                                     "log syncs took",
@@ -107,7 +107,7 @@ class DoctorCommandTest {
                                 .contains(
                                         "1 group has 2 voters",
                                         "WARNING [nodes] n3",
-                                        "not checked [sync, clock, disk, descriptors, permissions, certificates, versions, options, backup] n3"));
+                                        "not checked [sync, clock, disk, descriptors, permissions, certificates, versions, options, voters, backup, faults, ready, quota, zones] n3"));
         assertThat(run("doctor --json").fails(1, "").json().getAsJsonArray("findings").toString())
                 .contains("NOT_CHECKED", "WARNING");
     }
