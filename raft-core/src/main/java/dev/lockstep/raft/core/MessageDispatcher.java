@@ -68,8 +68,11 @@ final class MessageDispatcher {
             state.repair().onFetch(from, request);
         } else if (message instanceof EntryCopy copy) {
             state.repair().onCopy(copy);
-        } else if ((message instanceof RequestPreVote || message instanceof RequestVote)
-                && state.abstainsFrom(from)) {
+        } else if (message instanceof RequestPreVote request
+                && state.abstainsFrom(from, request.last())) {
+            return;
+        } else if (message instanceof RequestVote request
+                && state.abstainsFrom(from, request.last())) {
             return;
         } else if (message instanceof RequestPreVote request) {
             if (state.votes().onRequestPreVote(from, request)) {

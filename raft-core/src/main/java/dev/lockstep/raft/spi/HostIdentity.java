@@ -82,10 +82,11 @@ public record HostIdentity(
     }
 
     /**
-     * Returns whether this is the first boot {@linkplain #afterClearing after clearing} a fault.
+     * Returns whether a fault was {@linkplain #afterClearing cleared} within the remembered boots.
+     * The first boot after that may fail, or end before the replicas have caught up.
      */
-    public boolean isFirstAfterClearing() {
-        return boot > SKIPPED_BOOTS && earlierNonces.size() == 1;
+    public boolean wasClearedRecently() {
+        return boot > SKIPPED_BOOTS && earlierNonces.size() < REMEMBERED;
     }
 
     /** Returns whether a fault of this directory was cleared after a boot that was seen earlier. */

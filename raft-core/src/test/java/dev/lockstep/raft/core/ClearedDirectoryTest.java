@@ -73,6 +73,30 @@ class ClearedDirectoryTest {
         assertThat(votes(replica, at(4, 3))).isTrue();
     }
 
+    @Test
+    void replicaThatCatchesUpVotesOnlyForALogWithTheLostEntries() {
+        CoreProbe replica = CoreProbe.follower(3, 4, 3);
+        replica.event(new Event.DirectoryCleared(id(1).node()));
+        replica.append(2, 4, at(4, 3), List.of(), 3);
+        replica.passTime(3 * ELECTION_NANOS);
+        assertThat(votes(replica, at(3, 9))).isFalse();
+        assertThat(votes(replica, at(4, 2))).isFalse();
+        assertThat(votes(replica, at(4, 3))).isTrue();
+    }
+
+    @Test
+    void restartBeforeTheReplicaHasCaughtUpDoesNotEndTheAbstention() {
+        HostIdentity boot =
+                new HostIdentity(new ClusterId("c"), id(2).node(), new UUID(1, 1), 1, 1);
+        assertThat(boot.next(2).wasClearedRecently()).isFalse();
+        boot = boot.afterClearing(new Fault(Fault.Code.LOG_REVERTED, "old"));
+        for (int i = 1; i < HostIdentity.REMEMBERED; i++) {
+            boot = boot.next(i);
+            assertThat(boot.wasClearedRecently()).isTrue();
+        }
+        assertThat(boot.next(99).wasClearedRecently()).isFalse();
+    }
+
     private static boolean votes(CoreProbe replica, LogPosition candidateLast) {
         replica.receive(3, new RequestVote(5, candidateLast, true));
         replica.syncAll();
@@ -84,9 +108,8 @@ class ClearedDirectoryTest {
         HostIdentity first =
                 new HostIdentity(new ClusterId("c"), id(2).node(), new UUID(1, 1), 1, 1);
         HostIdentity seen = first.afterClearing(new Fault(Fault.Code.LOG_REVERTED, "old")).next(2);
-        assertThat(seen.isFirstAfterClearing()).isTrue();
+        assertThat(seen.wasClearedRecently()).isTrue();
         HostIdentity restarted = seen.next(3).next(4);
-        assertThat(restarted.isFirstAfterClearing()).isFalse();
         assertThat(restarted.wasClearedSince(seen)).isFalse();
 
         HostIdentity refused = first.next(5);

@@ -199,7 +199,7 @@ public final class Follower extends RoleState {
     }
 
     private void campaign() {
-        if (state.abstainsFrom(state.env.self())) {
+        if (state.abstainsFrom(state.env.self(), state.log.last())) {
             forgetLeader();
             return;
         }

@@ -31,6 +31,7 @@ import dev.lockstep.raft.core.state.KnownLeader;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.RoleTransitions;
 import dev.lockstep.raft.core.state.TermState;
+import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotMeta;
@@ -210,13 +211,13 @@ public final class RaftState {
 
     void heardAppend(ReplicaId leader, long commitIndex) {
         if (abstention != null) {
-            abstention.heard(leader, commitIndex);
+            abstention.heard(leader, terms.current(), commitIndex);
         }
     }
 
     /** Returns whether this replica must not support a candidate, which may be itself. */
-    public boolean abstainsFrom(ReplicaId candidate) {
-        return abstention != null && abstention.bars(candidate, commits.committed());
+    public boolean abstainsFrom(ReplicaId candidate, LogPosition last) {
+        return abstention != null && abstention.bars(candidate, last, commits.committed());
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.core.state;
 
+import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.ReplicaId;
 import org.jspecify.annotations.Nullable;
 
@@ -12,18 +13,25 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Abstention {
     private @Nullable ReplicaId leader;
+    private long term;
     private long untilIndex;
 
     /** Records an append and the commit index that it carries. */
-    public void heard(ReplicaId from, long commitIndex) {
+    public void heard(ReplicaId from, long leaderTerm, long commitIndex) {
         if (leader == null) {
+            term = leaderTerm;
             untilIndex = commitIndex;
         }
         leader = from;
     }
 
-    /** The last leader has every committed entry, so it may be elected again. */
-    public boolean bars(ReplicaId candidate, long ownCommitIndex) {
-        return ownCommitIndex < untilIndex && !candidate.equals(leader);
+    /**
+     * Returns whether a candidate may lack entries that this replica has lost. The last leader has
+     * them, and so has a log that reaches the first append's commit index in its term or later.
+     */
+    public boolean bars(ReplicaId candidate, LogPosition last, long ownCommitIndex) {
+        boolean hasThem =
+                candidate.equals(leader) || (last.term() >= term && last.index() >= untilIndex);
+        return ownCommitIndex < untilIndex && !hasThem;
     }
 }

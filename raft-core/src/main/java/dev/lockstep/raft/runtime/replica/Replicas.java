@@ -69,7 +69,7 @@ public final class Replicas {
             replica.spaceChanged(space, diskFull);
         }
         HostIdentity self = loop.failureDetector().identity();
-        if (self.isFirstAfterClearing()) {
+        if (self.wasClearedRecently()) {
             replica.step(new Event.DirectoryCleared(self.node()));
         }
         connections.forEach(

@@ -54,7 +54,7 @@ final class ClearFaultCommand {
             terminal.print(
                     "Peers will accept this directory, and then reject every other copy of it. If a"
                             + " group has a leader, its replica here fetches the entries that it lacks, and"
-                            + " meanwhile votes only for that leader. A leader on release 0.3 or earlier"
+                            + " meanwhile votes only for replicas that have them. A leader on release 0.3 or earlier"
                             + " halts the replica again: move its leadership before you restart this node.");
         }
         terminal.confirm(yes);
