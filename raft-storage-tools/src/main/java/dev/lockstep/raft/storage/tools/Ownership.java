@@ -63,7 +63,7 @@ final class Ownership implements Closeable {
                 directories.add(source);
                 found = firstOwner(storageFiles(source));
                 Path volume = StorageInspection.snapshotDirectory(OverlayDisk.of(source));
-                if (volume != null) {
+                if (volume != null && found != null && isUsedBy(found, volume)) {
                     directories.add(volume);
                 }
             } else if (existing != null) {
@@ -125,6 +125,12 @@ final class Ownership implements Closeable {
                     "Changed the owner of the new files from root to the host's user, %d.",
                     to.user());
         }
+    }
+
+    /** The host's user can edit the file that names the volume, so it may name any directory. */
+    private static boolean isUsedBy(Owner host, Path volume) throws IOException {
+        Owner found = firstOwner(storageFiles(volume));
+        return found != null && found.user() == host.user();
     }
 
     private static List<Path> storageFiles(Path directory) throws IOException {

@@ -197,6 +197,23 @@ class RecordedFaultTest {
         assertThat(ownedByRoot()).doesNotContain(rescued);
     }
 
+    @Test
+    void rootKeepsItsFilesInAVolumeThatTheHostsUserOnlyNames() throws IOException {
+        assumeTrue("root".equals(System.getProperty("user.name")), "needs root");
+        record(null, REVERTED);
+        Path volume = root.resolve("volume");
+        assertThat(Tool.run("move-snapshots", data, "--to", volume, "--yes").exit()).isZero();
+        for (Path path : ownedByRoot()) {
+            if (path.startsWith(data)) {
+                Files.setAttribute(path, "unix:uid", 4711);
+            }
+        }
+        List<Path> before = ownedByRoot();
+        assertThat(before).anyMatch(path -> volume.equals(path.getParent()));
+        assertThat(Tool.run("clear-fault", data, "--yes").exit()).isZero();
+        assertThat(ownedByRoot()).containsExactlyInAnyOrderElementsOf(before);
+    }
+
     private List<Path> ownedByRoot() throws IOException {
         List<Path> found = new ArrayList<>();
         try (Stream<Path> paths = Files.walk(root)) {
