@@ -58,6 +58,7 @@ class RevertedDirectoryTest {
     private final HeldPorts ports = new HeldPorts();
     private final List<String> peers = new ArrayList<>();
     private String elsewhere = "";
+    private String third = "";
     private final List<Running> running = new ArrayList<>();
 
     /** A host with its group and the refusals that it has seen. */
@@ -92,6 +93,7 @@ class RevertedDirectoryTest {
             peers.add(ports.next(node));
         }
         elsewhere = peers.remove(2);
+        third = ports.next("c");
         ports.letHostsListen();
     }
 
@@ -239,6 +241,36 @@ class RevertedDirectoryTest {
         StorageInspection.clearFaults(disk, null);
         assertThat(add(start("b"))).isEqualTo(4);
         assertThat(a.group().status().fault()).isNull();
+    }
+
+    @Test
+    void clearedCopyCatchesUpFromALeaderThatRemembersItsLostEntries() throws Exception {
+        peers.add(third);
+        Running a = start("a");
+        start("c");
+        Running b = start("b");
+        assertThat(add(b)).isEqualTo(1);
+        stop(b);
+        copy(root.resolve("b"), root.resolve("copy"));
+        assertThat(add(a)).isEqualTo(2); // another node leads from here on
+        b = start("b");
+        assertThat(add(b)).isEqualTo(3);
+        assertThat(read(b)).isEqualTo(3);
+        assertThat(add(b)).isEqualTo(4);
+        assertThat(read(b)).isEqualTo(4);
+        stop(b);
+
+        swap("right", "copy");
+        Running refused = start("b");
+        await().atMost(TIMEOUT).until(() -> !refused.refusals().isEmpty());
+        stop(refused);
+        StorageInspection.clearFaults(StorageInspection.writableDisk(root.resolve("b")), null);
+        assertThat(read(start("b"))).isEqualTo(4);
+    }
+
+    /** Unlike a forwarded proposal, a read waits for the host's own replica. */
+    private static long read(Running host) throws Exception {
+        return host.group().read(Payload.EMPTY).get(60, TimeUnit.SECONDS).asLong();
     }
 
     @Test

@@ -154,6 +154,7 @@ class RecordedFaultTest {
             Files.setAttribute(path, "unix:uid", 4711);
         }
         Path key = Files.createFile(data.resolve("private.key"));
+        Path hardLink = Files.createLink(data.resolve("damaged-hard-link"), key);
         Path link = Files.createSymbolicLink(data.resolve("damaged-link"), key);
         Path cut = root.resolve("cut");
         Path rescued = Files.createDirectory(root.resolve("mount"));
@@ -191,7 +192,7 @@ class RecordedFaultTest {
             }
             assertThat(ownedByRoot())
                     .as(command.toString())
-                    .isSubsetOf(key, link, backup, rescued)
+                    .isSubsetOf(key, link, hardLink, backup, rescued)
                     .contains(key);
         }
         assertThat(ownedByRoot()).doesNotContain(rescued);
