@@ -45,6 +45,7 @@ public final class HostFindings {
     private final OptionChanger options;
     private final Refusals refusals;
     private final CapabilityTable capabilities;
+    private final WitnessCheck witnesses;
     private final VolumeCheck volumes;
     private final List<Supplier<List<HostFinding>>> sources = new CopyOnWriteArrayList<>();
     private final List<Supplier<PortCertificates>> ports = new CopyOnWriteArrayList<>();
@@ -56,13 +57,15 @@ public final class HostFindings {
             HostInspector inspector,
             OptionChanger options,
             Refusals refusals,
-            CapabilityTable capabilities) {
+            CapabilityTable capabilities,
+            WitnessCheck witnesses) {
         this.self = store.identity().node();
         this.clock = clock;
         this.inspector = inspector;
         this.options = options;
         this.refusals = refusals;
         this.capabilities = capabilities;
+        this.witnesses = witnesses;
         volumes = new VolumeCheck("lockstep-" + self + "-volumes", store::volumes);
         ports.add(
                 () ->
@@ -125,8 +128,12 @@ public final class HostFindings {
                 .toList();
     }
 
-    /** These two checks pass only if no part of them raises an alarm. */
+    /** These checks pass only if no part of them raises an alarm. */
     private static boolean isContradicted(HostFinding passed, List<HostFinding> all) {
+        if (passed.check().equals(WitnessCheck.NAME)) {
+            return all.stream()
+                    .anyMatch(each -> each.isAlarm() && each.check().equals(passed.check()));
+        }
         boolean isFaults = passed.check().equals(FaultCheck.NAME);
         return (isFaults || passed.check().equals(ReadinessCheck.NAME))
                 && all.stream()
@@ -146,7 +153,8 @@ public final class HostFindings {
             String name = group.group().name();
             handles.put(name, group);
             views.put(name, group.view());
-            if (!MemberChecks.excludes(group.view(), self)) {
+            if (!MemberChecks.excludes(group.view(), self)
+                    && !witnesses.isUninvolved(group.view())) {
                 members.put(name, group.view());
                 Map<String, QuotaUse> own = new TreeMap<>(group.machineQuotas());
                 own.put("sessions", group.view().sessionUse());
@@ -166,6 +174,7 @@ public final class HostFindings {
                         : HostFinding.ok(ReadinessCheck.NAME, "all groups are ready"));
         all.addAll(MemberChecks.connections(members.values(), self, inspector.connectedPeers()));
         all.addAll(MemberChecks.voters(members));
+        all.addAll(witnesses.findings(members, inspector.connectedPeers()));
         all.addAll(ZoneCheck.run(members, inspector.connectedPeers(), capabilities::zone));
         all.addAll(ResourceChecks.quotas(quotas));
     }

@@ -40,6 +40,7 @@ public final class HostInspector {
     private final RecentErrors errors;
     private final LoopWatch watch;
     private final FailStop failStop;
+    private final WitnessCheck witnesses;
     private final Collection<GroupHandle> open;
     private final Supplier<@Nullable HostShutdown> shutdown;
 
@@ -56,6 +57,7 @@ public final class HostInspector {
             RecentErrors errors,
             LoopWatch watch,
             FailStop failStop,
+            WitnessCheck witnesses,
             Collection<GroupHandle> open,
             Supplier<@Nullable HostShutdown> shutdown) {
         this.loops = loops;
@@ -64,6 +66,7 @@ public final class HostInspector {
         this.errors = errors;
         this.watch = watch;
         this.failStop = failStop;
+        this.witnesses = witnesses;
         this.open = open;
         this.shutdown = shutdown;
     }
@@ -187,7 +190,8 @@ public final class HostInspector {
                 pending.add(group.group().name());
                 continue;
             }
-            String cause = needed.test(group.group()) ? notReady(group, maxUnapplied) : null;
+            boolean counts = needed.test(group.group()) && !witnesses.isUninvolved(group.view());
+            String cause = counts ? notReady(group, maxUnapplied) : null;
             if (cause != null && notReady.size() < MAX_REASONS) {
                 notReady.add("group " + group.group() + " " + cause);
             } else if (cause != null) {

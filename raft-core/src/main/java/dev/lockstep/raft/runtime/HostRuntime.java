@@ -158,7 +158,7 @@ public final class HostRuntime {
         RecentErrors errors = new RecentErrors(clock);
         metrics = GuardedMetrics.of(parts.metrics());
         List<RaftListener> listeners = new ArrayList<>(List.of(errors, parts.listener()));
-        WitnessCheck witnessCheck = new WitnessCheck(parts.witnesses());
+        WitnessCheck witnessCheck = new WitnessCheck(parts.witnesses(), store.identity().node());
         listeners.add(witnessCheck);
         if (metrics != RaftMetrics.NONE) {
             listeners.add(new MetricsListener(store.identity().node(), metrics));
@@ -305,11 +305,19 @@ public final class HostRuntime {
                         errors,
                         watch,
                         failStop,
+                        witnessCheck,
                         open.values(),
                         () -> shutdown);
         findings =
                 new HostFindings(
-                        store, transport, clock, inspector, optionChanger, refusals, capabilities);
+                        store,
+                        transport,
+                        clock,
+                        inspector,
+                        optionChanger,
+                        refusals,
+                        capabilities,
+                        witnessCheck);
         Runnable report =
                 new FailureReporter(self.node(), failStop, groups, listener, this::groupsHalted);
         if (workers.canStall()) {

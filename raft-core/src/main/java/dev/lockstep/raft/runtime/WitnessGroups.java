@@ -87,6 +87,7 @@ public final class WitnessGroups {
     }
 
     void connected(NodeId peer) {
+        check.connected(peer);
         if (active) {
             loop.post(() -> names.ask(peer, GroupNames.ALL));
         }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
@@ -74,10 +75,40 @@ class ConfiguredWitnessTest {
         hosts.get("n2").open("sum", founders, new SumMachine());
         group.propose(Payload.of(1)).join();
         assertThat(group.members().membership().voters()).hasSize(2);
+        assertThat(alarms("n1"))
+                .contains("w is listed in witnesses, but is not a member of group sum");
 
         group.changeMembers(MembershipChange.builder().addWitness("w").build()).join();
         group.awaitVoter(NodeId.of("w")).join();
         assertThat(group.members().membership().hasWitnesses()).isTrue();
+        await().until(() -> alarms("n1").isEmpty());
+    }
+
+    @Test
+    void listedWitnessThatIsAFullMemberIsAFindingUntilItIsConverted() throws IOException {
+        for (String node : List.of("n1", "n2", "w")) {
+            hosts.put(node, builder(node).witnesses().start());
+            hosts.get(node).open("sum", new SumMachine());
+        }
+        hosts.get("n1").group("sum").awaitReady().join();
+        hosts.remove("n1").close();
+        start("n1");
+        RaftGroup group = hosts.get("n1").open("sum", new SumMachine());
+        group.awaitReady().join();
+        assertThat(alarms("n1"))
+                .containsExactly("w is listed in witnesses, but is a full replica of group sum");
+
+        group.changeMembers(MembershipChange.builder().remove("w").build()).join();
+        hosts.remove("w").close();
+        disks.remove("w");
+        start("w");
+        await().until(
+                        () ->
+                                hosts.get("w").groups().stream()
+                                        .anyMatch(own -> own.history().isPresent()));
+        group.awaitReady().join();
+        group.changeMembers(MembershipChange.builder().addWitness("w").build()).join();
+        await().until(() -> alarms("n1").isEmpty());
     }
 
     @Test
@@ -91,12 +122,14 @@ class ConfiguredWitnessTest {
                                 assertThat(hosts.get("n1").status().toString())
                                         .contains("FOUNDING_WAITS"));
         assertThat(group.status().leader()).isNull();
+        await().until(() -> alarms("n1").toString().contains("runs the application"));
 
         hosts.remove("w").close();
         disks.remove("w");
         start("w");
         group.awaitReady().join();
         assertThat(group.members().membership().hasWitnesses()).isTrue();
+        await().until(() -> alarms("n1").isEmpty());
     }
 
     @Test
@@ -129,6 +162,13 @@ class ConfiguredWitnessTest {
         assertThatThrownBy(() -> hosts.get("w").open("sum", new SumMachine()))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("is listed in witnesses");
+    }
+
+    private List<String> alarms(String node) {
+        return hosts.get(node).findings().stream()
+                .filter(finding -> finding.isAlarm() && finding.check().equals("voters"))
+                .map(HostFinding::message)
+                .toList();
     }
 
     private RaftGroup openOnBoth(String group) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.lockstep.raft.admin.AdminServer;
+import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedMap;
 import dev.lockstep.raft.coordination.FencedLock;
@@ -28,6 +29,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
@@ -143,6 +145,51 @@ class LockstepAutoConfigurationTest {
                                         assertThat(increment(joined)).isEqualTo(2);
                                     });
                         });
+    }
+
+    @Test
+    void twoMembersServeWithTheirWitnessUpAndDown() throws IOException {
+        String peers = String.join(",", ports.next("n1"), ports.next("n2"), ports.next("w"));
+        var second = besideWitness("n2", peers);
+        var first = besideWitness("n1", peers);
+        Map<String, String> settings =
+                Map.of(
+                        "cluster", "local",
+                        "node", "w",
+                        "peers", peers,
+                        "witnesses", "w",
+                        "storage.directory", directory.resolve("w").toString(),
+                        "storage.segment-bytes", "4MiB");
+        RaftHost witness = HostConfig.loader().map(settings).load().witnessBuilder().start();
+        try (witness) {
+            first.run(one -> second.run(two -> serveAcrossLossOf(witness, one, two)));
+        }
+    }
+
+    private ApplicationContextRunner besideWitness(String node, String peers) throws IOException {
+        return member(node, peers)
+                .withBean("counter", Counter.class)
+                .withPropertyValues(
+                        "lockstep.witnesses=w",
+                        "lockstep.election-timeout=1s",
+                        "lockstep.storage.directory=" + directory.resolve(node));
+    }
+
+    private static void serveAcrossLossOf(
+            RaftHost witness, ApplicationContext one, ApplicationContext two) throws Exception {
+        SOON.until(() -> health(one).equals(Status.UP) && health(two).equals(Status.UP));
+        SOON.until(() -> witness.groups().size() == 2 && witness.health().isReady());
+        FencedLock held = one.getBean(Coordination.class).lock("a");
+        FencedLock wanted = two.getBean(Coordination.class).lock("a");
+        assertThat(increment(one)).isEqualTo(1);
+        assertThat(held.tryLock()).isTrue();
+
+        witness.close();
+        assertThat(increment(two)).isEqualTo(2);
+        assertThat(wanted.tryLock()).isFalse();
+        held.unlock();
+        assertThat(wanted.tryLock(10, TimeUnit.SECONDS)).isTrue();
+        wanted.unlock();
     }
 
     @Test

@@ -37,7 +37,7 @@ public final class Phrases {
     }
 
     /** Returns, for example, "group a" or "groups a, b, c and 7 more". */
-    static String groups(List<String> names) {
+    public static String groups(List<String> names) {
         return (names.size() == 1 ? "group " : "groups ") + some(names);
     }
 }

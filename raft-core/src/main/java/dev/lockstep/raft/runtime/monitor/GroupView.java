@@ -30,6 +30,7 @@ public final class GroupView {
     private volatile @Nullable UUID history;
     private volatile @Nullable Membership initial;
     private volatile Set<NodeId> removed = Set.of();
+    private volatile boolean lacksRecord;
     private volatile boolean pending;
     private volatile boolean mayAwaitVoters = true;
     private volatile boolean hasUnopenedVoters;
@@ -67,6 +68,11 @@ public final class GroupView {
     /** Returns the UUID of the bootstrap record, or null until that record is complete. */
     public @Nullable UUID history() {
         return history;
+    }
+
+    /** Returns whether the replica has finished loading and holds no bootstrap record. */
+    public boolean lacksRecord() {
+        return lacksRecord;
     }
 
     /** Returns whether the group is new and has yet to serve. A fault ends that. */
@@ -180,6 +186,7 @@ public final class GroupView {
     public void update(RaftCore core, int unfinished) {
         if (history == null) {
             Founding founding = core.foundingState().founding();
+            lacksRecord = founding == null;
             history = founding != null && founding.complete() ? founding.uuid() : null;
             initial = founding != null && founding.complete() ? founding.initial() : null;
             if (history == null) {

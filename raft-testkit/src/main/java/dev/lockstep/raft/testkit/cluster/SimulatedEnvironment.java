@@ -50,6 +50,7 @@ final class SimulatedEnvironment implements Environment {
     private final SafetyChecker safety;
     private final List<PeerAddress> peers = new ArrayList<>();
     private final Map<NodeId, Machine> machines = new HashMap<>();
+    private List<String> witnesses = List.of();
     private int processCount;
     private boolean hasSleeper;
 
@@ -138,6 +139,7 @@ final class SimulatedEnvironment implements Environment {
                             .applyThreads(1)
                             .options(options)
                             .sharedMembership(sharedMembership)
+                            .witnesses(witnesses.toArray(String[]::new))
                             .listener(
                                     CompositeListener.of(
                                             machine(node).safety.listener(node), listener))
@@ -147,6 +149,15 @@ final class SimulatedEnvironment implements Environment {
         } finally {
             thread.leave();
         }
+    }
+
+    /** Sets {@link RaftHost.Builder#witnesses} for the hosts that start later. */
+    void witnesses(String... nodes) {
+        witnesses = List.of(nodes);
+    }
+
+    SimulatedNetwork network() {
+        return network;
     }
 
     /** Checks these nodes apart from the rest, because they will have other histories. */
