@@ -85,6 +85,19 @@ class ClearedDirectoryTest {
     }
 
     @Test
+    void replicaThatHasHeardOnlyAHeartbeatWaitsForThatLeader() {
+        CoreProbe replica = CoreProbe.follower(3, 4, 3);
+        replica.event(new Event.DirectoryCleared(id(1).node()));
+        replica.receive(2, new Heartbeat(4, 0, 1));
+        replica.passTime(3 * ELECTION_NANOS);
+        assertThat(votes(replica, at(4, 3))).isFalse();
+
+        replica.append(2, 4, at(4, 3), List.of(), 3);
+        replica.passTime(3 * ELECTION_NANOS);
+        assertThat(votes(replica, at(4, 3))).isTrue();
+    }
+
+    @Test
     void restartBeforeTheReplicaHasCaughtUpDoesNotEndTheAbstention() {
         HostIdentity boot =
                 new HostIdentity(new ClusterId("c"), id(2).node(), new UUID(1, 1), 1, 1);

@@ -6,6 +6,7 @@ import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.core.membership.NonMemberAnnouncer;
 import dev.lockstep.raft.core.replication.AppendHandler;
+import dev.lockstep.raft.core.state.Abstention;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.Heartbeat;
@@ -256,9 +257,12 @@ public final class Follower extends RoleState {
             hear(from);
             state.health.readiness.leaderCommitted(append.commit(), state.log.lastIndex());
             state.health.fullDiskLag.committed(append.commit());
-            state.heardAppend(from, append.commit());
+            state.heardLeader(from, append.commit());
             appends.onAppendEntries(from, append);
         } else if (message instanceof Heartbeat heartbeat) {
+            if (heartbeat.commit() == 0) { // the leader is probing, so an append follows
+                state.heardLeader(from, Abstention.UNKNOWN);
+            }
             onHeartbeat(from, heartbeat);
         } else if (message instanceof RequestSleep request) {
             onRequestSleep(from, request);

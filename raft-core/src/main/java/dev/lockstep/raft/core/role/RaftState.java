@@ -209,7 +209,7 @@ public final class RaftState {
         abstention = new Abstention();
     }
 
-    void heardAppend(ReplicaId leader, long commitIndex) {
+    void heardLeader(ReplicaId leader, long commitIndex) {
         if (abstention != null) {
             abstention.heard(leader, terms.current(), commitIndex);
         }

@@ -8,17 +8,20 @@ import org.jspecify.annotations.Nullable;
  * Keeps a replica whose log may have been reverted out of elections while it catches up. Its vote
  * could otherwise elect a replica that lacks the same committed entries.
  *
- * <p>It starts with the first append from a leader. Without a leader the replica votes, because the
- * operator has cleared the fault to regain a quorum with this copy.
+ * <p>It starts with the first message from a leader. Without a leader the replica votes, because
+ * the operator has cleared the fault to regain a quorum with this copy.
  */
 public final class Abstention {
+    /** The index to reach while only a heartbeat has arrived. */
+    public static final long UNKNOWN = Long.MAX_VALUE;
+
     private @Nullable ReplicaId leader;
     private long term;
     private long untilIndex;
 
-    /** Records an append and the commit index that it carries. */
+    /** Records a leader and its commit index, which only an append tells. */
     public void heard(ReplicaId from, long leaderTerm, long commitIndex) {
-        if (leader == null) {
+        if (leader == null || untilIndex == UNKNOWN) {
             term = leaderTerm;
             untilIndex = commitIndex;
         }
