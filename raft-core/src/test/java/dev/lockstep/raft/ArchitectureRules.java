@@ -121,6 +121,7 @@ final class ArchitectureRules {
                 .onlyDependOnClassesThat(
                         resideInAnyPackage(
                                 "java..",
+                                "javax.security.auth.x500", // in java.base
                                 "jdk.jfr..",
                                 "org.slf4j..",
                                 "org.jspecify..",

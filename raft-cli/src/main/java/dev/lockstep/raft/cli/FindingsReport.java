@@ -79,15 +79,23 @@ record FindingsReport(List<Finding> findings) {
         having(Finding.OK).forEach(each -> output.text(line("ok", each.check(), each)));
     }
 
-    /** Returns, for example, "2 warnings (1 critical), 1 check incomplete". */
+    /** Returns, for example, "1 critical finding, 2 warnings, 1 check incomplete". */
     String summary() {
-        int alarms = alarms().size();
         int critical = having(Finding.CRITICAL).size();
+        int warnings = having(Finding.WARNING).size();
         long incomplete =
                 having(Finding.NOT_CHECKED).stream().map(Finding::check).distinct().count();
-        return (alarms == 0 ? "no warnings" : Output.count(alarms, "warning"))
-                + (critical == 0 ? "" : " (" + critical + " critical)")
-                + (incomplete == 0 ? "" : ", " + Output.count(incomplete, "check") + " incomplete");
+        List<String> parts = new ArrayList<>();
+        if (critical > 0) {
+            parts.add(Output.count(critical, "critical finding"));
+        }
+        if (warnings > 0 || critical == 0) {
+            parts.add(warnings == 0 ? "no warnings" : Output.count(warnings, "warning"));
+        }
+        if (incomplete > 0) {
+            parts.add(Output.count(incomplete, "check") + " incomplete");
+        }
+        return String.join(", ", parts);
     }
 
     private static String line(String severity, String checks, Finding finding) {

@@ -61,7 +61,8 @@ final class StatusCommand implements Callable<Integer> {
         Cluster cluster = connection.open();
         ClusterInfo status = poll(cluster);
         List<String> problems = problems(status);
-        FindingsReport report = findings(cluster, status);
+        // The checks can take seconds, by which time a node may no longer be safe to stop.
+        FindingsReport report = stopping == null ? findings(cluster, status) : null;
         output.json(status, "findings", report == null ? null : report.findings());
         print(status, report);
         if (report == null && !output.json && stopping == null) {
@@ -74,6 +75,7 @@ final class StatusCommand implements Callable<Integer> {
                                     output.text(node + ": " + why);
                                 }
                             });
+            output.text("Findings: not checked. Run 'lockstep doctor'.");
         }
         if (!problems.isEmpty()) {
             output.warn(

@@ -49,7 +49,7 @@ final class BackupCheck implements Supplier<List<HostFinding>> {
         String message =
                 (hasSet
                                 ? "the last good scheduled backup is " + age + " old"
-                                : "no scheduled backup has completed in " + age)
+                                : "there is no good scheduled backup " + age + " after the start")
                         + "; the interval is "
                         + Phrases.duration((double) backup.interval().toMillis());
         if (backup.lastFailure() != null) {

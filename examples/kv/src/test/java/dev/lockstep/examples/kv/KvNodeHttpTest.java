@@ -78,6 +78,7 @@ class KvNodeHttpTest {
                 .containsPattern(
                         "lockstep_proposal_seconds_count\\{group=\"kv\",node=\"n1\"\\} [56]\\b")
                 .contains("jvm_memory_used_bytes");
+        assertThat(get(one, "/v1/node").body()).contains("\"maxmemory\"");
     }
 
     @Test

@@ -18,7 +18,8 @@ import java.util.stream.Collectors;
 public record OptionDifference(String key, Map<String, String> values) {
     /**
      * Compares the nodes' options, and returns the host's keys before those of groups. It skips
-     * {@code election-priority}, which is meant to differ, and the memory budget of a witness.
+     * {@code election-priority}, which is meant to differ, and the memory and payload limits of a
+     * witness, which holds no data.
      */
     public static List<OptionDifference> among(Collection<OptionsInfo> nodes) {
         Map<String, Map<String, String>> hosts = new TreeMap<>();
@@ -60,7 +61,7 @@ public record OptionDifference(String key, Map<String, String> values) {
 
     private static void put(
             Map<String, Map<String, String>> options, String key, OptionsInfo node, String value) {
-        if (node.witness() && key.equals("memory-bytes")) {
+        if (node.witness() && (key.equals("memory-bytes") || key.endsWith("max-payload-bytes"))) {
             return;
         }
         options.computeIfAbsent(key, unused -> new TreeMap<>()).put(node.node(), value);

@@ -64,7 +64,7 @@ public final class ClusterChecks {
                             "ready",
                             (unavailable == 1 ? "1 group has" : unavailable + " groups have")
                                     + " no leader with a quorum",
-                            "Start or repair a majority of the voters."));
+                            "Start or repair a majority of the voters, including a full replica with the latest writes."));
         }
     }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.admin.api.BackupSchedule;
 import dev.lockstep.raft.admin.api.Finding;
+import dev.lockstep.raft.admin.api.OptionDifference;
 import dev.lockstep.raft.admin.api.OptionsInfo;
 import dev.lockstep.raft.model.HostFinding;
 import java.time.Duration;
@@ -124,6 +125,19 @@ class ClusterChecksTest {
                                     .map(Finding::check))
                     .contains("clock", "options");
         }
+    }
+
+    @Test
+    void limitsOfAWitnessMayDiffer() {
+        List<OptionsInfo> nodes = List.of(limits("n1", "2MiB", false), limits("w", "1MiB", true));
+        assertThat(OptionDifference.among(nodes)).isEmpty();
+        nodes = List.of(limits("n1", "2MiB", false), limits("n2", "1MiB", false));
+        assertThat(OptionDifference.among(nodes)).hasSize(2);
+    }
+
+    private static OptionsInfo limits(String node, String size, boolean witness) {
+        Map<String, String> values = Map.of("memory-bytes", size, "max-payload-bytes", size);
+        return new OptionsInfo(node, values, Map.of(), Map.of(), List.of(), witness);
     }
 
     @Test

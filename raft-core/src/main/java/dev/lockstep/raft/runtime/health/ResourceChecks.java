@@ -105,7 +105,7 @@ public final class ResourceChecks {
                                                         + name
                                                         + " quota is used in "
                                                         + Phrases.groups(names),
-                                                "Run 'lockstep resources' to find the owners. Delete data, or raise the heap of all members.")
+                                                "Delete data, or raise the limit or the heap of all members. Writes that add data are refused at 100%.")
                                         .inGroup(names.get(0))));
         return findings.isEmpty()
                 ? List.of(HostFinding.ok("quota", "no quota is more than 80% used"))

@@ -2,6 +2,7 @@ package dev.lockstep.examples.kv.store;
 
 import dev.lockstep.examples.kv.notification.EventClasses;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.MemoryBudget;
@@ -11,6 +12,7 @@ import dev.lockstep.raft.spi.SnapshotSource;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -136,6 +138,12 @@ public final class KvStore implements PublishingStateMachine {
     }
 
     /** Ticks and the members' memory limit are proposed without any client. */
+    @Override
+    public Map<String, QuotaUse> quotas() {
+        Memory now = memory;
+        return Map.of("maxmemory", new QuotaUse(now.usedBytes(), now.limit().bytes()));
+    }
+
     @Override
     public boolean isUpkeep(Payload command) {
         return !(Request.read(command) instanceof Request.Batch batch)
