@@ -1,5 +1,6 @@
 package dev.lockstep.raft.benchmarks;
 
+import dev.lockstep.raft.admin.AdminServer;
 import dev.lockstep.raft.jackson.JsonCodecs;
 import dev.lockstep.raft.jackson.JsonStateMachine;
 import dev.lockstep.raft.model.Payload;
@@ -110,6 +111,7 @@ final class JsonThroughput {
                                 .peers(String.join(",", peers))
                                 .storage(FileStorage.in(directory.resolve("n" + n)))
                                 .transport(NettyTransport.plaintext())
+                                .extension(AdminServer.builder().build()) // collects metrics
                                 .start());
             }
             compare(open(hosts, "raw", Raw::new), open(hosts, "json", Json::new).typed(CODECS));

@@ -4,11 +4,14 @@ import dev.lockstep.raft.benchmarks.NoOpStateMachine;
 import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.metrics.micrometer.MicrometerMetrics;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.transport.netty.NettyTransport;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -35,6 +38,8 @@ final class LockstepAdapter implements Adapter {
             throws IOException {
         String[] peers = new String[servers.size()];
         Arrays.setAll(peers, i -> "n" + i + "=" + servers.get(i).peerAddress());
+        var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        var metrics = MicrometerMetrics.builder(registry, "n" + index).histograms().build();
         RaftHost host =
                 RaftHost.builder()
                         .cluster(CLUSTER)
@@ -42,7 +47,9 @@ final class LockstepAdapter implements Adapter {
                         .peers(peers)
                         .storage(FileStorage.in(directory))
                         .transport(NettyTransport.plaintext())
+                        .metrics(metrics)
                         .start();
+        metrics.bind(host);
         Coordination.open(host);
         RaftGroup writes = host.open(WRITES, new NoOpStateMachine());
         ClientServer.builder().listen(servers.get(index).clientAddress()).start(host);
