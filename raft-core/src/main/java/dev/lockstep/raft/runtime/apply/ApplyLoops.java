@@ -99,7 +99,7 @@ public final class ApplyLoops {
         return scheduler;
     }
 
-    /** Releases the group's dedicated loop, if any, after its last task has run. */
+    /** Releases the group's dedicated loop, if any, once no task of the group runs on it. */
     public synchronized void release(ApplyQueue queue) {
         if (slow.removeIf(each -> each.queue == queue)) {
             spare.push(queue.scheduler().loop());
@@ -163,7 +163,13 @@ public final class ApplyLoops {
             ApplyQueue queue = scheduler.running();
             boolean blocksOthers = queue != null && queue.checkSlow() && scheduler.hasWaiting();
             scheduler.blockedBy(blocksOthers ? queue : null);
-            if (queue != null && blocksOthers && slow.size() < MAX_DEDICATED_LOOPS) {
+            if (queue == null || !blocksOthers) {
+                continue;
+            }
+            // An isolated queue runs here once more if that turn was requested before it moved.
+            // It then exchanges its dedicated loop for this one.
+            release(queue);
+            if (slow.size() < MAX_DEDICATED_LOOPS) {
                 EventLoop next = acquireLoop(queue);
                 if (next != null) {
                     isolate(queue, scheduler, next);

@@ -9,6 +9,7 @@ import dev.lockstep.raft.runtime.ManualLoop;
 import dev.lockstep.raft.runtime.SuppliedClock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -17,6 +18,7 @@ class ApplyLoopsTest {
     private final List<String> done = new ArrayList<>();
     private boolean fails;
     private long nowNanos;
+    private Runnable whileALoopStarts = () -> {};
     private final ApplyLoops loops = begin(1);
 
     private ApplyLoops begin(int count) {
@@ -26,6 +28,7 @@ class ApplyLoopsTest {
                     if (fails) {
                         throw new IllegalStateException("no more threads");
                     }
+                    whileALoopStarts.run();
                     begun.add(new ManualLoop());
                     return begun.get(begun.size() - 1);
                 },
@@ -104,6 +107,57 @@ class ApplyLoopsTest {
                 });
         begun.get(1).runAll();
         assertThat(begun).hasSize(2);
+    }
+
+    @Test
+    void queueWhoseTurnEndsWhileItIsIsolatedKeepsOneDedicatedLoop() {
+        CompletableFuture<Void> slowStarted = new CompletableFuture<>();
+        CompletableFuture<Void> slowMayEnd = new CompletableFuture<>();
+        CompletableFuture<Void> otherStarted = new CompletableFuture<>();
+        CompletableFuture<Void> otherMayEnd = new CompletableFuture<>();
+        slow.execute(
+                () -> {
+                    slowStarted.complete(null);
+                    slowMayEnd.join();
+                    nowNanos += 15_000_000; // ends the turn
+                });
+        slow.execute(() -> assertMovesAway(other, begun.get(0)));
+        other.execute(
+                () -> {
+                    otherStarted.complete(null);
+                    otherMayEnd.join();
+                });
+        whileALoopStarts =
+                () -> {
+                    slowMayEnd.complete(null);
+                    otherStarted.join(); // the slow queue is now due on the shared scheduler
+                };
+        CompletableFuture<Void> firstLoop =
+                CompletableFuture.runAsync(begun.get(0)::runAll, task -> new Thread(task).start());
+        slowStarted.join();
+        loops.check();
+        loops.check();
+        otherMayEnd.complete(null);
+        firstLoop.join();
+
+        begun.get(1).runAll();
+        for (int i = 0; i < 50; i++) {
+            loops.check(); // the slow queue recovers
+        }
+        other.execute(() -> assertMovesAway(slow, begun.get(1)));
+        begun.get(0).runAll();
+
+        assertThat(done).containsExactly("other", "slow");
+        assertThat(begun).hasSize(2);
+    }
+
+    /** Called during a turn, which must not delay the given queue. */
+    private void assertMovesAway(ApplyQueue blocked, ManualLoop target) {
+        blocked.execute(() -> done.add(blocked.group().name()));
+        loops.check();
+        loops.check();
+        target.runAll();
+        assertThat(done).endsWith(blocked.group().name());
     }
 
     /** There may be too many threads already. */
