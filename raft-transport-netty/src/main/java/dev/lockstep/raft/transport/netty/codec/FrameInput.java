@@ -1,7 +1,9 @@
 package dev.lockstep.raft.transport.netty.codec;
 
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.WireFormat;
 import dev.lockstep.raft.model.Payload;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -131,18 +133,53 @@ public final class FrameInput {
     }
 
     /**
-     * Skips the field whose tag was just read, by protobuf's rules for groups and invalid types.
+     * Skips the field whose tag was just read, by protobuf's rules for groups and invalid types. A
+     * stray end-group tag is ignored.
      */
     void skipField() throws IOException {
         position = lastTagAt;
         CodedInputStream rest = rest();
-        rest.skipField(rest.readTag());
+        int tag = rest.readTag();
+        if (!isEndGroup(tag)) {
+            rest.skipField(tag);
+        }
         position += rest.getTotalBytesRead();
     }
 
     /** Returns the bytes up to the limit for a generated parser, without advancing. */
     CodedInputStream rest() {
         return CodedInputStream.newInstance(bytes, position, remaining());
+    }
+
+    /** Like {@link #rest}, without the stray end-group tags that {@link #skipField} ignores. */
+    CodedInputStream restWithoutStrayTags() throws IOException {
+        CodedInputStream scan = rest();
+        ByteArrayOutputStream kept = null;
+        int keptFrom = position;
+        while (!scan.isAtEnd()) {
+            int tagAt = position + scan.getTotalBytesRead();
+            int tag = scan.readTag();
+            if (isEndGroup(tag)) {
+                kept = kept == null ? new ByteArrayOutputStream() : kept;
+                kept.write(bytes, keptFrom, tagAt - keptFrom);
+                keptFrom = position + scan.getTotalBytesRead();
+            } else {
+                scan.skipField(tag);
+            }
+        }
+        if (kept == null) {
+            return rest();
+        }
+        kept.write(bytes, keptFrom, limit - keptFrom);
+        return CodedInputStream.newInstance(kept.toByteArray());
+    }
+
+    /**
+     * Outside a group, some versions of protobuf-java stop at such a tag and others throw. It is
+     * never passed to them, so that hosts agree whichever version their applications choose.
+     */
+    private static boolean isEndGroup(int tag) {
+        return WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_END_GROUP;
     }
 
     /** Returns a view of the bytes up to the limit, which is valid until the next frame. */

@@ -1,10 +1,6 @@
 package dev.lockstep.raft.transport.netty.codec;
 
-import com.google.protobuf.AbstractParser;
-import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.DiscardUnknownFieldsParser;
-import com.google.protobuf.ExtensionRegistryLite;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import dev.lockstep.raft.message.Message;
@@ -34,9 +30,13 @@ final class GeneratedFormat<M extends Message> implements MessageFormat<M> {
     static <M extends Message, W extends com.google.protobuf.Message> GeneratedFormat<M> of(
             W prototype, Function<M, W> toWire, Function<W, M> fromWire) {
         // Retained unknown fields could take many times the memory of their frame.
-        Parser<W> parser = DiscardUnknownFieldsParser.wrap(new WholeMessageParser<>(prototype));
+        @SuppressWarnings("unchecked") // a parser returns the type of its prototype
+        Parser<W> parser =
+                DiscardUnknownFieldsParser.wrap((Parser<W>) prototype.getParserForType());
         return new GeneratedFormat<>(
-                prototype, toWire, in -> fromWire.apply(parser.parsePartialFrom(in.rest())));
+                prototype,
+                toWire,
+                in -> fromWire.apply(parser.parsePartialFrom(in.restWithoutStrayTags())));
     }
 
     /**
@@ -65,31 +65,5 @@ final class GeneratedFormat<M extends Message> implements MessageFormat<M> {
     @Override
     public M read(FrameInput in) throws IOException {
         return decoder.read(in);
-    }
-
-    /**
-     * Continues after a stray end-group tag, as {@link FieldReader} does. A builder stops there.
-     */
-    private static final class WholeMessageParser<W extends MessageLite> extends AbstractParser<W> {
-        private final W prototype;
-
-        WholeMessageParser(W prototype) {
-            this.prototype = prototype;
-        }
-
-        @Override
-        @SuppressWarnings("unchecked") // a builder builds the type of its prototype
-        public W parsePartialFrom(CodedInputStream in, ExtensionRegistryLite extensions)
-                throws InvalidProtocolBufferException {
-            MessageLite.Builder builder = prototype.newBuilderForType();
-            try {
-                while (!in.isAtEnd()) {
-                    builder.mergeFrom(in, extensions);
-                }
-            } catch (IOException e) {
-                throw new InvalidProtocolBufferException(e);
-            }
-            return (W) builder.build();
-        }
     }
 }

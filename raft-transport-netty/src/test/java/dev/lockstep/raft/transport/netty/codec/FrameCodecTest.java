@@ -167,12 +167,17 @@ class FrameCodecTest {
         byte[] actionNotUtf8 = frame("9203061a04ff206e31");
         byte[] unpackedClaim = frame("fa0209090100000000000000");
         byte[] endGroupBeforeTerm = frame("aa01037c0807");
+        byte[] endGroupsAroundTerm = frame("aa01077c08017c08077c");
+        byte[] endGroupBeforeMessage = frame("7caa01020807");
 
         assertThat(codec.decode(partAbove32Bits)).isInstanceOf(Frame.Unknown.class);
         assertThat(codec.decode(actionNotUtf8)).isInstanceOf(Frame.Unknown.class);
         assertThat(codec.decodeEnvelope(unpackedClaim).message())
                 .isEqualTo(new HostQuestion(List.of()));
-        assertThat(codec.decodeEnvelope(endGroupBeforeTerm).message()).isEqualTo(new TimeoutNow(7));
+        for (byte[] stray :
+                List.of(endGroupBeforeTerm, endGroupsAroundTerm, endGroupBeforeMessage)) {
+            assertThat(codec.decodeEnvelope(stray).message()).isEqualTo(new TimeoutNow(7));
+        }
     }
 
     private static byte[] frame(String envelopeHex) {
