@@ -14,6 +14,7 @@ import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.runtime.replica.DueTurns;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.Envelope;
+import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.testkit.check.SafetyChecker;
 import dev.lockstep.raft.testkit.disk.DiskLatency;
@@ -61,13 +62,21 @@ final class BusyCluster {
 
     private final RaftOptions options;
     private final boolean lendsLoop;
+    private final Metrics metrics;
     private int processes;
     private int rounds;
     private long commands;
 
-    BusyCluster(RaftOptions options, boolean lendsLoop) throws IOException {
+    /** Hosts with metrics take other paths, so the tests are divided between the two. */
+    enum Metrics {
+        ON,
+        OFF
+    }
+
+    BusyCluster(RaftOptions options, boolean lendsLoop, Metrics metrics) throws IOException {
         this.options = options;
         this.lendsLoop = lendsLoop;
+        this.metrics = metrics;
         // Without jitter, the messages of one flush arrive together, as they do over TCP.
         network.setFaults(new NetworkFaults(LATENCY_NANOS, LATENCY_NANOS, 0, 0, 0, 1, false, 0));
         network.setBandwidth(10_000_000_000L); // an unlimited link takes only 32 appends at a time
@@ -208,6 +217,8 @@ final class BusyCluster {
                             .coreThreads(1)
                             .applyThreads(1)
                             .options(options)
+                            .metrics(
+                                    metrics == Metrics.ON ? new RaftMetrics() {} : RaftMetrics.NONE)
                             .listener(safety.listener(node))
                             .start();
             for (Client client : clients) {

@@ -17,6 +17,7 @@ import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.testkit.busy.BusyCluster.Client;
 import dev.lockstep.raft.testkit.busy.BusyCluster.Host;
+import dev.lockstep.raft.testkit.busy.BusyCluster.Metrics;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -76,10 +77,11 @@ class BusyGroupsTest {
         cluster.clients.forEach(Client::verifyHistory);
     }
 
-    @ParameterizedTest(name = "core on the transport loop: {0}")
-    @ValueSource(booleans = {true, false})
-    void historyIsLinearizableThroughPowerLossAndPartition(boolean lendsLoop) throws IOException {
-        cluster = new BusyCluster(OPTIONS, lendsLoop);
+    @ParameterizedTest(name = "core on the transport loop: {0}, metrics: {1}")
+    @CsvSource({"true, ON", "false, OFF"})
+    void historyIsLinearizableThroughPowerLossAndPartition(boolean lendsLoop, Metrics metrics)
+            throws IOException {
+        cluster = new BusyCluster(OPTIONS, lendsLoop, metrics);
         cluster.load(200 * MILLI);
         long elections = cluster.safety.elections();
 
@@ -105,7 +107,7 @@ class BusyGroupsTest {
 
     @Test
     void replicasApplyTheLastEntryAndQuiesceWhenTheLoadStops() throws IOException {
-        cluster = new BusyCluster(OPTIONS, true);
+        cluster = new BusyCluster(OPTIONS, true, Metrics.ON);
         RaftListener counter =
                 new RaftListener() {
                     @Override
@@ -127,7 +129,7 @@ class BusyGroupsTest {
 
     @Test
     void leadershipMovesToTheSlowerFollowerPromptly() throws IOException {
-        cluster = new BusyCluster(OPTIONS, true);
+        cluster = new BusyCluster(OPTIONS, true, Metrics.OFF);
         cluster.load(200 * MILLI);
 
         completeUnderLoad(2, cluster.transferTo(2));
@@ -140,7 +142,7 @@ class BusyGroupsTest {
 
     @Test
     void membershipChangesCompletePromptly() throws IOException {
-        cluster = new BusyCluster(OPTIONS, true);
+        cluster = new BusyCluster(OPTIONS, true, Metrics.ON);
         cluster.load(200 * MILLI);
 
         completeUnderLoad(
@@ -159,7 +161,9 @@ class BusyGroupsTest {
     void laggingFollowerCatchesUpThroughASmallWindow() throws IOException {
         cluster =
                 new BusyCluster(
-                        OPTIONS.with().maxInflightMessages(2).maxAppendBytes(512).build(), true);
+                        OPTIONS.with().maxInflightMessages(2).maxAppendBytes(512).build(),
+                        true,
+                        Metrics.OFF);
         cluster.load(200 * MILLI);
         List<RaftGroup> leaders = cluster.hosts.get(0).groups;
         List<RaftGroup> followers = cluster.hosts.get(2).groups;
@@ -178,7 +182,7 @@ class BusyGroupsTest {
 
     @Test
     void groupWithoutAQuorumDoesNotDelayTheOthers() throws IOException {
-        cluster = new BusyCluster(OPTIONS, true);
+        cluster = new BusyCluster(OPTIONS, true, Metrics.OFF);
         cluster.hosts.get(1).groups.get(0).close();
         cluster.hosts.get(2).groups.get(0).close();
 
@@ -191,7 +195,7 @@ class BusyGroupsTest {
 
     @Test
     void saturatedLoopsKeepTheirLeaders() throws IOException {
-        cluster = new BusyCluster(OPTIONS, true);
+        cluster = new BusyCluster(OPTIONS, true, Metrics.ON);
         long elections = cluster.safety.elections();
         cluster.turnNanos = MILLI; // a batch takes longer than the interval between requests
 

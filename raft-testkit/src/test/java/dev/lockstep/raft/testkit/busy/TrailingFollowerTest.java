@@ -7,13 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.testkit.busy.BusyCluster.Client;
+import dev.lockstep.raft.testkit.busy.BusyCluster.Metrics;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A crowded leader defers its appends to host 2, which no commit needs. Times are simulated. */
 @Tag("slow")
@@ -25,7 +26,7 @@ class TrailingFollowerTest {
 
     private BusyCluster cluster;
 
-    private void startUnderLoad(long heartbeatMillis) throws IOException {
+    private void startUnderLoad(long heartbeatMillis, Metrics metrics) throws IOException {
         Duration heartbeat = Duration.ofMillis(heartbeatMillis);
         RaftOptions options =
                 RaftOptions.defaults()
@@ -33,7 +34,7 @@ class TrailingFollowerTest {
                         .electionTimeout(heartbeat.multipliedBy(4))
                         .heartbeatInterval(heartbeat)
                         .build();
-        cluster = new BusyCluster(options, true);
+        cluster = new BusyCluster(options, true, metrics);
         cluster.loadLeaders(heartbeat.toNanos());
     }
 
@@ -43,9 +44,10 @@ class TrailingFollowerTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {100, 400})
-    void slowerFollowerGetsFewerAppendsAndLagsBriefly(long heartbeatMillis) throws IOException {
-        startUnderLoad(heartbeatMillis);
+    @CsvSource({"100, ON", "400, OFF"})
+    void slowerFollowerGetsFewerAppendsAndLagsBriefly(long heartbeatMillis, Metrics metrics)
+            throws IOException {
+        startUnderLoad(heartbeatMillis, metrics);
         for (int i = 0; i < 4; i++) {
             long committed = cluster.hosts.get(0).groups.get(0).status().commit();
             cluster.loadLeaders(DEFERRAL_NANOS + ROUND_TRIP_NANOS);
@@ -60,9 +62,10 @@ class TrailingFollowerTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {100, 400})
-    void writesContinueWhileTheFasterFollowerIsPaused(long heartbeatMillis) throws IOException {
-        startUnderLoad(heartbeatMillis);
+    @CsvSource({"100, OFF", "400, ON"})
+    void writesContinueWhileTheFasterFollowerIsPaused(long heartbeatMillis, Metrics metrics)
+            throws IOException {
+        startUnderLoad(heartbeatMillis, metrics);
         cluster.hosts.get(1).pause();
         cluster.loadLeaders(1);
         cluster.time.runFor(3 * ROUND_TRIP_NANOS);
@@ -78,7 +81,7 @@ class TrailingFollowerTest {
 
     @Test
     void readsAtTheSlowerFollowerDoNotWaitForTheDeferral() throws IOException {
-        startUnderLoad(100);
+        startUnderLoad(100, Metrics.OFF);
         for (Client client : cluster.clients) {
             client.read(cluster.hosts.get(2));
             cluster.loadLeaders(1);
@@ -91,7 +94,7 @@ class TrailingFollowerTest {
 
     @Test
     void acknowledgedWritesSurviveTheLossOfTheLeader() throws IOException {
-        startUnderLoad(100);
+        startUnderLoad(100, Metrics.ON);
         long elections = cluster.safety.elections();
         while (cluster.hosts.get(2).groups.get(0).status().lastIndex() + 2
                 > cluster.hosts.get(0).groups.get(0).status().commit()) {
