@@ -9,7 +9,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The expected checksums come from the store of commit 4209f61b, which removes keys one by one. */
+/**
+ * The expected checksums are those of removing keys one by one, as older replicas of a group do.
+ */
 class MassRemovalTest {
     private static final int KEYS = 10_000;
 
