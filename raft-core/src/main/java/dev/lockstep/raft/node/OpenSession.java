@@ -2,7 +2,7 @@ package dev.lockstep.raft.node;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionId;
-import dev.lockstep.raft.runtime.replica.SessionHandle;
+import dev.lockstep.raft.runtime.session.SessionHandle;
 import java.util.concurrent.CompletableFuture;
 
 /** Adapts the runtime's handle of a session to the public API. */

@@ -3,12 +3,12 @@ package dev.lockstep.raft.runtime;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.liveness.HostFailureDetector;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.log.HostLogMemory;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
-import dev.lockstep.raft.runtime.replica.HostFailureDetector;
 import dev.lockstep.raft.runtime.replica.Replica;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
@@ -64,14 +64,27 @@ final class CoreLoops implements HostFailureDetector.Groups {
                         metrics,
                         budget,
                         memory,
+                        null,
                         loop ->
                                 new HostFailureDetector(
-                                        loop, this, listener, identity, timeoutNanos, seed));
+                                        loop,
+                                        loop::send,
+                                        this,
+                                        listener,
+                                        identity,
+                                        timeoutNanos,
+                                        seed));
         HostFailureDetector failureDetector = first.failureDetector();
         for (int i = 1; i < count; i++) {
             others.add(
                     new CoreLoop(
-                            clock, transport, metrics, budget, memory, loop -> failureDetector));
+                            clock,
+                            transport,
+                            metrics,
+                            budget,
+                            memory,
+                            first,
+                            loop -> failureDetector));
         }
         all.add(first);
         all.addAll(others);

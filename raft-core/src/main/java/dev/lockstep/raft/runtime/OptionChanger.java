@@ -2,13 +2,13 @@ package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.runtime.liveness.HostFailureDetector;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.options.ChangeRules;
 import dev.lockstep.raft.runtime.options.OptionText;
 import dev.lockstep.raft.runtime.options.Overrides;
 import dev.lockstep.raft.runtime.options.PeerTimeouts;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
-import dev.lockstep.raft.runtime.replica.HostFailureDetector;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.SnapshotStore;
 import java.util.Collection;

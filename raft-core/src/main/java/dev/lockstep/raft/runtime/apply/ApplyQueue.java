@@ -230,11 +230,11 @@ public final class ApplyQueue implements Executor {
         } finally {
             runner = 0;
             turns = turn + 1;
-            endTurn();
+            requeueOrPause();
         }
     }
 
-    private void endTurn() {
+    private void requeueOrPause() {
         Consumer<Runnable> timer = pauseTimer;
         if (timer == null) {
             if (staysDue()) {

@@ -217,7 +217,7 @@ public final class ProposalGate {
     }
 
     /** Lets the window measure the entries in the log. Called in every turn, after any offer. */
-    public void endTurn(long nowNanos) {
+    public void updateWindowAndHolding(long nowNanos) {
         if (leads() && unapplied() > 0) {
             window().startRound(core.lastIndex(), nowNanos);
         }

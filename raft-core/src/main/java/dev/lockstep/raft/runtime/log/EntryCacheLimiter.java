@@ -27,7 +27,7 @@ public final class EntryCacheLimiter {
      */
     private @Nullable Account hand;
 
-    private int turns;
+    private int cachingReplicas;
 
     /** Written by the owning loop and read by the others. */
     private final MemoryBudget.Account charged;
@@ -110,13 +110,13 @@ public final class EntryCacheLimiter {
     }
 
     /** Returns the number of replicas with cached entries. */
-    int turns() {
-        return turns;
+    int cachingReplicas() {
+        return cachingReplicas;
     }
 
     private void evict() {
         // Two rounds: the first skips recently used replicas, and the second skips none.
-        int left = Math.min(2 * turns, MAX_VISITS);
+        int left = Math.min(2 * cachingReplicas, MAX_VISITS);
         for (; left > 0 && host.mustEvict() && hand != null; left--) {
             Account account = hand;
             unlist(account);
@@ -141,7 +141,7 @@ public final class EntryCacheLimiter {
             link(Objects.requireNonNull(hand.previous), account);
             link(account, hand);
         }
-        turns++;
+        cachingReplicas++;
     }
 
     private void unlist(Account account) {
@@ -152,9 +152,9 @@ public final class EntryCacheLimiter {
         link(Objects.requireNonNull(account.previous), next);
         account.previous = null;
         account.next = null;
-        turns--;
+        cachingReplicas--;
         if (hand == account) {
-            hand = turns == 0 ? null : next;
+            hand = cachingReplicas == 0 ? null : next;
         }
     }
 

@@ -27,7 +27,7 @@ final class ApplyHandoff {
      * @param awaitedIndex the last index that a request or subscriber awaits
      * @param expectsMore whether the log has uncommitted entries, so that another turn will follow
      */
-    boolean endOfTurn(
+    boolean tryStartBatches(
             long queuedIndex,
             long awaitedIndex,
             boolean expectsMore,

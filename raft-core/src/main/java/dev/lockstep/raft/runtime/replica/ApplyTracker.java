@@ -102,7 +102,7 @@ final class ApplyTracker implements Applier.Listener {
         long interval =
                 ApplyHandoff.intervalNanos(
                         loop.due.isBusy(now), driver.options().electionTimeout());
-        if (handoff.endOfTurn(submittedIndex, awaited, expectsMore, interval, now)) {
+        if (handoff.tryStartBatches(submittedIndex, awaited, expectsMore, interval, now)) {
             queue.start(loop.applyWakeups, now);
         }
     }

@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.apply.ApplyWakeups;
 import dev.lockstep.raft.runtime.apply.CaptureTurns;
+import dev.lockstep.raft.runtime.liveness.HostFailureDetector;
 import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
 import dev.lockstep.raft.runtime.log.FaultRecorder;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
@@ -94,6 +95,7 @@ public final class CoreLoop implements CoreScheduler {
     private volatile @Nullable EventLoop transportLoop;
     private volatile String name = "";
     private @Nullable GroupCommitWriter writer;
+    private final CoreLoop first;
     private final HostFailureDetector failureDetector;
     private final InboundLimiter inbound;
     private final SharedAccounts shared;
@@ -115,6 +117,7 @@ public final class CoreLoop implements CoreScheduler {
      * Creates a loop that is not started yet.
      *
      * @param memory the host's limits on log entries
+     * @param firstLoop the host's first core loop, or null if this is the first
      * @param failureDetector supplies the failure detector that all core loops share
      */
     public CoreLoop(
@@ -123,6 +126,7 @@ public final class CoreLoop implements CoreScheduler {
             RaftMetrics metrics,
             MemoryBudget budget,
             HostLogMemory memory,
+            @Nullable CoreLoop firstLoop,
             Function<CoreLoop, HostFailureDetector> failureDetector) {
         this.logMemory = memory;
         this.cache = new EntryCacheLimiter(memory, this::post);
@@ -135,7 +139,7 @@ public final class CoreLoop implements CoreScheduler {
         this.isMeasured = metrics != RaftMetrics.NONE;
         this.failureDetector = failureDetector.apply(this);
         this.inbound = new InboundLimiter(budget);
-        CoreLoop first = this.failureDetector.loop();
+        this.first = firstLoop == null ? this : firstLoop;
         this.shared = first == this ? new SharedAccounts(budget, threadSafeTimer) : first.shared;
         this.owners = first == this ? new ConcurrentHashMap<>() : first.owners;
     }
@@ -173,10 +177,7 @@ public final class CoreLoop implements CoreScheduler {
     @Override
     public EventLoop.Cancellation at(long deadlineNanos, Runnable task) {
         return loop.at(
-                deadlineNanos,
-                failureDetector.loop() == this
-                        ? () -> post(task)
-                        : () -> timerBarrier.enqueue(task));
+                deadlineNanos, first == this ? () -> post(task) : () -> timerBarrier.enqueue(task));
     }
 
     @Override
@@ -232,6 +233,11 @@ public final class CoreLoop implements CoreScheduler {
 
     public HostFailureDetector failureDetector() {
         return failureDetector;
+    }
+
+    /** Returns the host's first core loop. */
+    CoreLoop first() {
+        return first;
     }
 
     /** Creates a logger for one of this loop's groups. */

@@ -71,7 +71,7 @@ public final class DueTurns {
             due.get(i).runTasks();
         }
         for (int i = from; i < until; i++) {
-            due.get(i).endTurn();
+            due.get(i).drainEffects();
             if (prefetches) {
                 due.get(i).listWorkingSet();
             }

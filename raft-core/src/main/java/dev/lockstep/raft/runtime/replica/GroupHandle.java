@@ -31,8 +31,11 @@ import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.request.ProposalCall;
 import dev.lockstep.raft.runtime.request.ResultMapper;
 import dev.lockstep.raft.runtime.request.SessionCompletion;
+import dev.lockstep.raft.runtime.session.SessionGroup;
+import dev.lockstep.raft.runtime.session.SessionHandle;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.spi.StateMachine;
@@ -48,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  * The clients' entry point to a replica. Validates requests, applies backpressure and posts them to
  * the core loop. Requests made while the replica is opening wait for it. Thread-safe unless noted.
  */
-public final class GroupHandle implements PendingCall.Group {
+public final class GroupHandle implements SessionGroup {
     private static final AtomicLongFieldUpdater<GroupHandle> LAST_ID =
             AtomicLongFieldUpdater.newUpdater(GroupHandle.class, "lastId");
 
@@ -201,8 +204,8 @@ public final class GroupHandle implements PendingCall.Group {
         return pendingBytes.get();
     }
 
-    /** Returns a new request ID. IDs start at a random value to avoid reuse after a restart. */
-    long nextId() {
+    @Override
+    public long nextId() {
         return LAST_ID.incrementAndGet(this);
     }
 
@@ -295,10 +298,8 @@ public final class GroupHandle implements PendingCall.Group {
         return future;
     }
 
-    /**
-     * Returns and counts the refusal of a command that is too large or invalid, or returns null.
-     */
-    @Nullable NotDone refusalOfCommand(Payload command) {
+    @Override
+    public @Nullable NotDone refusalOfCommand(Payload command) {
         NotDone refusal = invalid(command);
         if (refusal != null) {
             loop.metrics().proposalRefused(group, refusal.reason());
@@ -306,11 +307,8 @@ public final class GroupHandle implements PendingCall.Group {
         return refusal;
     }
 
-    /**
-     * Starts a valid, encoded session command and returns null, or returns a refusal and leaves the
-     * completion.
-     */
-    @Nullable NotDone proposeOnce(
+    @Override
+    public @Nullable NotDone proposeOnce(
             Payload encoded, Completion completion, long stream, long position, long after) {
         NotDone refusal = refusalOfProposal(EntryKind.SESSION_COMMAND, encoded);
         if (refusal == null) {
@@ -323,8 +321,8 @@ public final class GroupHandle implements PendingCall.Group {
         return refusal;
     }
 
-    /** Proposes an entry that takes effect only once, however often it is appended. */
-    void proposeInSession(EntryKind kind, Payload payload, Completion completion) {
+    @Override
+    public void proposeInSession(EntryKind kind, Payload payload, Completion completion) {
         NotDone refusal = refusalOfProposal(kind, payload);
         if (refusal != null) {
             completion.notDone(refusal);
@@ -337,17 +335,30 @@ public final class GroupHandle implements PendingCall.Group {
         return newProposal(kind, payload, new SessionCompletion(completion, group));
     }
 
-    <T> ProposalCall<T> proposalCall(ResultMapper<T> mapper) {
+    @Override
+    public <T> ProposalCall<T> proposalCall(ResultMapper<T> mapper) {
         return new ProposalCall<>(this, mapper, meter());
     }
 
-    @Nullable ProposalMeter meter() {
+    @Override
+    public @Nullable ProposalMeter meter() {
         RaftMetrics metrics = loop.metrics();
         return metrics == RaftMetrics.NONE
                 ? null
                 : new ProposalMeter(group, loop.clock(), metrics, loop.clock().nanoTime());
     }
 
+    @Override
+    public boolean acceptsRequests() {
+        return lifecycle.rejection() == null;
+    }
+
+    @Override
+    public EventLoop.Cancellation afterUnlessStopped(long delayNanos, Runnable task) {
+        return lifecycle.timers().after(delayNanos, task);
+    }
+
+    @Override
     public RaftOptions options() {
         return options;
     }
@@ -373,8 +384,8 @@ public final class GroupHandle implements PendingCall.Group {
         return read(query, level, Stamped::new);
     }
 
-    /** Reads a part of Lockstep's own replicated state, linearizably. */
-    CompletableFuture<Stamped> inspect(Function<AppliedState, Payload> part) {
+    @Override
+    public CompletableFuture<Stamped> inspect(Function<AppliedState, Payload> part) {
         if (machineType() == WitnessStateMachine.class) {
             return CompletableFuture.failedFuture(
                     new NotDone(NotDone.Reason.WITNESS, "a witness has no state"));

@@ -199,7 +199,9 @@ public final class GroupTurn {
         workingSet = null;
     }
 
-    /** Starts the turn. The core loop calls this and {@link #endTurn} once per scheduled turn. */
+    /**
+     * Starts the turn. The core loop calls this and {@link #drainEffects} once per scheduled turn.
+     */
     void runTasks() {
         runsTasks = true;
         TaskLists<Task> tasks = loop.due.tasks;
@@ -222,7 +224,7 @@ public final class GroupTurn {
     }
 
     /** Drains the effects of the tasks. */
-    void endTurn() {
+    void drainEffects() {
         Replica open = replica;
         if (open != null) {
             try {
@@ -231,7 +233,7 @@ public final class GroupTurn {
                 JvmErrors.rethrow(e);
                 log.bug(LOG, "Running the effects of group {} failed; this is a bug", e);
             }
-            open.endTurn();
+            open.settleMemory();
         }
         due = false;
         if (first != TaskLists.NONE) {

@@ -251,9 +251,9 @@ public final class Replica {
         if (driver.isTickDue()) {
             housekeeping.publish(now);
         }
-        arm(requests.endDrain(now));
+        arm(requests.updateBackpressure(now));
         armDeferral(now);
-        writes.endOfTurn(messages.isThrottling() || memory.awaitsDisk());
+        writes.updateAwaitsDisk(messages.isThrottling() || memory.awaitsDisk());
     }
 
     /** Tells the core how much it may append, send and apply in this turn. */
@@ -310,8 +310,8 @@ public final class Replica {
     }
 
     /** Settles the memory accounts. Called after {@link #drain}, even if that failed. */
-    void endTurn() {
-        memory.endOfTurn();
+    void settleMemory() {
+        memory.settleAccounts();
     }
 
     // ---- parts, for the tasks that a turn runs ----

@@ -79,7 +79,7 @@ final class ReplicaMemory extends EntryCacheLimiter.Account {
         core.freeMemory();
     }
 
-    void endOfTurn() {
+    void settleAccounts() {
         if (closed) {
             return;
         }

@@ -5,6 +5,7 @@ import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.liveness.HostFailureDetector;
 import dev.lockstep.raft.runtime.monitor.StatusPublisher;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Registers a quiescent replica with the {@link HostFailureDetector}, and replays missed connection
  * events when it wakes. Confined to the core loop unless noted.
  */
-public final class ReplicaQuiescence {
+public final class ReplicaQuiescence implements HostFailureDetector.QuiescentFollower {
     private final GroupId group;
     private final CoreDriver driver;
     private final RaftCore core;
@@ -47,7 +48,8 @@ public final class ReplicaQuiescence {
         this.publisher = publisher;
     }
 
-    long key() {
+    @Override
+    public long key() {
         return group.key();
     }
 
@@ -106,7 +108,8 @@ public final class ReplicaQuiescence {
     // ---- failure detection ----
 
     /** Reports that the leader's host is suspected. Thread-safe. */
-    void suspects(NodeId leaderHost) {
+    @Override
+    public void suspects(NodeId leaderHost) {
         driver.post(new Event.Suspected(leaderHost));
     }
 

@@ -396,14 +396,14 @@ final class ReplicaRequests {
         return hasProposals ? proposals.unfinished() : 0;
     }
 
-    /** Ends a drain, and returns when the pending requests need the next one. */
-    long endDrain(long now) {
+    /** Updates admission and the gate after a drain, and returns when requests need the next. */
+    long updateBackpressure(long now) {
         if (hasProposals || hasReads || hadBacklog) {
             hadBacklog = handle.admission().viewUpdated(proposals.refusedBytes(), now);
         }
         long deadline = Long.MAX_VALUE;
         if (hasProposals) {
-            gate.endTurn(now);
+            gate.updateWindowAndHolding(now);
             deadline = proposalDeadlineNanos(now);
             if (!announced.leads()
                     && deadline == Long.MAX_VALUE

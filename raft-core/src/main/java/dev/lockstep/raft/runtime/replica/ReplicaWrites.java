@@ -70,7 +70,7 @@ final class ReplicaWrites extends GroupCommitWriter.Lane {
      *
      * @param awaitsMemory whether a group needs the memory that the sync releases
      */
-    void endOfTurn(boolean awaitsMemory) {
+    void updateAwaitsDisk(boolean awaitsMemory) {
         awaitsDisk = core.awaitsDisk() || awaitsMemory;
     }
 

@@ -35,7 +35,7 @@ final class TimerBarrier {
         }
         if (waiting.size() == 1 || now - probedNanos >= PROBE_RETRY_NANOS) {
             probedNanos = now;
-            CoreLoop other = loop.failureDetector().loop();
+            CoreLoop other = loop.first();
             // A timer runs after that loop has read its sockets; a plain task might run before.
             other.post(
                     () -> other.loop().at(loop.clock().nanoTime(), () -> loop.post(this::runAll)));

@@ -103,7 +103,7 @@ class EntryCacheLimiterTest {
         closed.holds(90); // its last effects still run
         other.holds(95);
         assertThat(other.bytes).isEqualTo(95);
-        assertThat(memory.turns()).isEqualTo(1);
+        assertThat(memory.cachingReplicas()).isEqualTo(1);
     }
 
     @Test

@@ -18,7 +18,7 @@ class ApplyHandoffTest {
 
     private void endOfTurn(long queued, long awaited, boolean expectsMore, long nowNanos) {
         starts +=
-                handoff.endOfTurn(
+                handoff.tryStartBatches(
                                 queued,
                                 awaited,
                                 expectsMore,

@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.runtime.liveness.HostFailureDetector;
 import dev.lockstep.raft.runtime.log.HostLogMemory;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Envelope;
@@ -34,9 +35,11 @@ public record RecordingTransport(List<String> done) implements Transport {
                 metrics,
                 budget,
                 new HostLogMemory(budget, Integer.MAX_VALUE, Integer.MAX_VALUE),
+                null,
                 loop ->
                         new HostFailureDetector(
                                 loop,
+                                loop::send,
                                 new NoGroups(),
                                 new RaftListener() {},
                                 identity,

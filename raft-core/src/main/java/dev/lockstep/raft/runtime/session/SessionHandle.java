@@ -1,4 +1,4 @@
-package dev.lockstep.raft.runtime.replica;
+package dev.lockstep.raft.runtime.session;
 
 import dev.lockstep.raft.applied.SessionChange;
 import dev.lockstep.raft.applied.SessionCommandFormat;
@@ -34,7 +34,7 @@ public final class SessionHandle {
 
     private static final long MIN_BACKOFF_NANOS = 1_000_000;
 
-    private final GroupHandle group;
+    private final SessionGroup group;
     private final SessionId id;
 
     /**
@@ -52,12 +52,13 @@ public final class SessionHandle {
     /** Confined to the core loop. */
     private EventLoop.@Nullable Cancellation keepAliveTimer;
 
-    private SessionHandle(GroupHandle group, SessionId id) {
+    private SessionHandle(SessionGroup group, SessionId id) {
         this.group = group;
         this.id = id;
     }
 
-    static <S> CompletableFuture<S> open(GroupHandle group, Function<SessionHandle, S> mapper) {
+    public static <S> CompletableFuture<S> open(
+            SessionGroup group, Function<SessionHandle, S> mapper) {
         ProposalCall<Payload> request = group.proposalCall((at, index) -> index);
         CompletableFuture<S> opened = request.future().newIncompleteFuture();
         // Nonces must differ between clients, as request IDs do.
@@ -252,9 +253,8 @@ public final class SessionHandle {
     // ---- keep alive ----
 
     private void keepAliveLater() {
-        if (group.lifecycle().rejection() == null) {
-            keepAliveTimer =
-                    group.lifecycle().timers().after(keepAliveIntervalNanos(), this::keepAlive);
+        if (group.acceptsRequests()) {
+            keepAliveTimer = group.afterUnlessStopped(keepAliveIntervalNanos(), this::keepAlive);
         }
     }
 
@@ -268,7 +268,7 @@ public final class SessionHandle {
     private void keepAlive() {
         boolean idle;
         synchronized (this) {
-            if (rejection != null || group.lifecycle().rejection() != null) {
+            if (rejection != null || !group.acceptsRequests()) {
                 return;
             }
             idle = !used;

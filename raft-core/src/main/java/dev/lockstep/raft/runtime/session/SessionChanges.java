@@ -1,4 +1,4 @@
-package dev.lockstep.raft.runtime.replica;
+package dev.lockstep.raft.runtime.session;
 
 import dev.lockstep.raft.applied.AppliedState;
 import dev.lockstep.raft.applied.SessionChange;
@@ -16,7 +16,7 @@ public final class SessionChanges {
     private SessionChanges() {}
 
     public static <T> CompletableFuture<T> propose(
-            GroupHandle group, SessionChange change, Function<Payload, T> mapper) {
+            SessionGroup group, SessionChange change, Function<Payload, T> mapper) {
         return group.callbacks()
                 .failStop()
                 .call(
@@ -31,7 +31,7 @@ public final class SessionChanges {
 
     /** Returns those of an immutable list of sessions that are not open, linearizably. */
     public static CompletableFuture<List<SessionId>> ended(
-            GroupHandle group, List<SessionId> sessions) {
+            SessionGroup group, List<SessionId> sessions) {
         return group.callbacks()
                 .failStop()
                 .call(() -> group.inspect(state -> openFlags(state, sessions)))

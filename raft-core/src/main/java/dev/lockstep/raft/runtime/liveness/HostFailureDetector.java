@@ -1,4 +1,4 @@
-package dev.lockstep.raft.runtime.replica;
+package dev.lockstep.raft.runtime.liveness;
 
 import dev.lockstep.raft.message.HostAnswer;
 import dev.lockstep.raft.message.HostQuestion;
@@ -7,6 +7,7 @@ import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.monitor.LinkMonitor;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.RaftListener;
@@ -61,7 +62,8 @@ public final class HostFailureDetector {
     /** The number of steps over which the followers of a suspected host are woken. */
     private static final int WAKING_STEPS = 50;
 
-    private final CoreLoop loop;
+    private final CoreScheduler loop;
+    private final Sender sender;
     private final Groups groups;
     private final RaftListener listener;
     private final HostIdentity identity;
@@ -80,26 +82,41 @@ public final class HostFailureDetector {
         void suspectLeader(long group, long term, NodeId leader);
     }
 
+    /** Sends messages from the first core loop. */
+    @FunctionalInterface
+    public interface Sender {
+        void send(NodeId to, ReplicaId from, long group, Message message);
+    }
+
+    /** A replica that relies on the detector. Its methods are called on the first core loop. */
+    public interface QuiescentFollower {
+        /** Returns the key of the replica's group. */
+        long key();
+
+        /** Reports that the leader's host is suspected. */
+        void suspects(NodeId leaderHost);
+    }
+
     /** Registers a quiescent follower with its leader's host and term. */
-    static final class Registration {
-        private final ReplicaQuiescence replica;
+    public static final class Registration {
+        private final QuiescentFollower replica;
         private final NodeId leader;
         private final long term;
 
         /** The index in the host's list of registrations, or {@link #WOKEN} once removed. */
         private int index;
 
-        private Registration(ReplicaQuiescence replica, NodeId leader, long term) {
+        private Registration(QuiescentFollower replica, NodeId leader, long term) {
             this.replica = replica;
             this.leader = leader;
             this.term = term;
         }
 
-        NodeId leader() {
+        public NodeId leader() {
             return leader;
         }
 
-        long term() {
+        public long term() {
             return term;
         }
     }
@@ -150,13 +167,15 @@ public final class HostFailureDetector {
      * @param timeoutNanos the election timeout
      */
     public HostFailureDetector(
-            CoreLoop loop,
+            CoreScheduler loop,
+            Sender sender,
             Groups groups,
             RaftListener listener,
             HostIdentity identity,
             long timeoutNanos,
             long seed) {
         this.loop = loop;
+        this.sender = sender;
         this.groups = groups;
         this.listener = listener;
         this.identity = identity;
@@ -181,12 +200,8 @@ public final class HostFailureDetector {
         return links;
     }
 
-    HostIdentity identity() {
+    public HostIdentity identity() {
         return identity;
-    }
-
-    CoreLoop loop() {
-        return loop;
     }
 
     // ---- registration, called on any core loop ----
@@ -196,23 +211,23 @@ public final class HostFailureDetector {
      *
      * @return the registration to pass to {@link #unregister} when the replica wakes or closes
      */
-    Registration register(ReplicaQuiescence replica, NodeId leader, long term) {
+    public Registration register(QuiescentFollower replica, NodeId leader, long term) {
         Registration registration = new Registration(replica, leader, term);
         run(() -> begin(registration));
         return registration;
     }
 
-    void unregister(Registration registration) {
+    public void unregister(Registration registration) {
         run(() -> end(registration));
     }
 
-    boolean isSuspected(NodeId leader) {
+    public boolean isSuspected(NodeId leader) {
         Watched peer = watched.get(leader);
         return peer != null && peer.isSuspected();
     }
 
     private void run(Runnable task) {
-        if (loop.loop().inLoop()) {
+        if (loop.inLoop()) {
             task.run();
         } else {
             loop.post(task);
@@ -253,7 +268,7 @@ public final class HostFailureDetector {
     private void scheduleProbe(Watched peer) {
         long interval = timeoutNanos / PROBES_PER_TIMEOUT;
         long wait = interval * 3 / 4 + random.nextLong(interval / 2 + 1);
-        loop.loop().at(loop.clock().nanoTime() + wait, () -> loop.post(() -> probe(peer)));
+        loop.after(wait, () -> probe(peer));
     }
 
     private void probe(Watched peer) {
@@ -277,7 +292,7 @@ public final class HostFailureDetector {
         }
         peer.silent++;
         peer.missed++;
-        loop.send(peer.node, self, NO_GROUP, new HostQuestion(claims(peer)));
+        sender.send(peer.node, self, NO_GROUP, new HostQuestion(claims(peer)));
     }
 
     private void suspect(Watched peer) {
@@ -337,7 +352,7 @@ public final class HostFailureDetector {
      *
      * @return false if the message is for a replica
      */
-    boolean received(NodeId from, Message message) {
+    public boolean received(NodeId from, Message message) {
         if (message instanceof HostQuestion question) {
             onProbe(from, question);
         } else if (message instanceof HostAnswer response) {
@@ -355,7 +370,7 @@ public final class HostFailureDetector {
                 wrong.add(claim);
             }
         }
-        loop.send(
+        sender.send(
                 from, self, NO_GROUP, new HostAnswer(identity.boot(), identity.bootNonce(), wrong));
     }
 
@@ -400,10 +415,7 @@ public final class HostFailureDetector {
         peer.waking = peer.isSuspected() && !peer.registrations.isEmpty();
         if (peer.waking) {
             long step = timeoutNanos / (2 * WAKING_STEPS);
-            loop.loop()
-                    .at(
-                            loop.clock().nanoTime() + step,
-                            () -> loop.post(() -> wakeSome(peer, count)));
+            loop.after(step, () -> wakeSome(peer, count));
         }
     }
 }
