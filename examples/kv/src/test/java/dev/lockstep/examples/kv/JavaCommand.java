@@ -8,6 +8,12 @@ public final class JavaCommand {
 
     public static String[] of(Class<?> main) {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        return new String[] {java, "-cp", System.getProperty("java.class.path"), main.getName()};
+        return new String[] {
+            java,
+            "-XX:TieredStopAtLevel=1", // the processes are short-lived
+            "-cp",
+            System.getProperty("java.class.path"),
+            main.getName()
+        };
     }
 }

@@ -63,7 +63,7 @@ class DockerBackendIT {
                 .nemeses(
                         Nemeses.parse(
                                 "partition-leader,partition-bridge+clock-jump,partition-one-way,kill-all,pause,half-open-links,wipe"))
-                .duration(Duration.ofMinutes(2))
+                .duration(Duration.ofMinutes(Boolean.getBoolean("lockstep.long") ? 2 : 1))
                 .rate(300)
                 .seed(1)
                 .build()

@@ -24,6 +24,11 @@ class OperationsIT {
     private static final List<String> NODES = List.of("n1", "n2", "n3", "n4", "n5", "n6");
     private static final List<String> FIRST_THREE = NODES.subList(0, 3);
     private static final List<String> LAST_FIVE = NODES.subList(1, 6);
+
+    /** All members, or a founder and the member that replaced another. */
+    private static final List<String> RESTARTED =
+            Boolean.getBoolean("lockstep.long") ? LAST_FIVE : List.of("n2", "n6");
+
     private static final int CHECK_FAILED = 1;
 
     @TempDir private Path directory;
@@ -63,7 +68,7 @@ class OperationsIT {
             load.awaitProgress("n1");
             grow(cluster, load);
             replaceDeadLeader(cluster, load);
-            for (String node : LAST_FIVE) {
+            for (String node : RESTARTED) {
                 drainAndRestart(cluster, node);
                 load.awaitProgress(node);
             }
