@@ -15,8 +15,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class LeakCoverageTest {
     private static final Pattern EXPORT = Pattern.compile("exports ([\\w.]+);");
 

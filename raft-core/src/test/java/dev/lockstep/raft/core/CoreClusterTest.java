@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
  * -Dlockstep.seed=…} runs only that seed.
  */
 @Tag("slow")
+@Tag("simulation")
 class CoreClusterTest {
     private static final boolean LONG = Boolean.getBoolean("lockstep.long");
     private static final int STEPS = 2_500;

@@ -24,9 +24,12 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Hosts with different histories of one group, and restores on several voters. */
+@Tag("slow")
+@Tag("simulation")
 class HistorySimulationTest {
     private static final int SEEDS = 12;
     private static final UUID BACKUP = new UUID(5, 5);

@@ -127,6 +127,7 @@ class JvmErrorTest {
     }
 
     @Test
+    @Tag("slow")
     void overflowOfTheCallersOwnStackDoesNotStopTheHost() throws Exception {
         try (RaftHost host = builder().start()) {
             RaftGroup group = ready(host, new SumMachine());

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -144,6 +145,7 @@ class StateWarningsTest {
     }
 
     @Test
+    @Tag("slow")
     void simulationNamesThePathWhenReplicasDiffer() {
         assertThatThrownBy(
                         () ->

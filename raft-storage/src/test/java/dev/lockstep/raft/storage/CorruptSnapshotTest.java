@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Test;
  * one from which the log leads on, or the log where that is whole; else the replica lacks its
  * state, and is the member that it was. Wrong state is never handed out.
  */
+@Tag("simulation")
 class CorruptSnapshotTest {
     private static final long TERM = 3;
     private static final long OLDER = 4;

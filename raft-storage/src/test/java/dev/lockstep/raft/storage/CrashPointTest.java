@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
  * reopening makes.
  */
 @Tag("slow")
+@Tag("simulation")
 class CrashPointTest {
     private static final long SEED = 20260101;
     private static final int RANDOM_SURVIVALS = 6;

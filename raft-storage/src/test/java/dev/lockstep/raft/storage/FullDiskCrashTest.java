@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
  * first for new blocks, then for all.
  */
 @Tag("slow")
+@Tag("simulation")
 class FullDiskCrashTest {
     private static final long SEED = 20261122;
     private static final int SURVIVALS = 8;

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
  * makes no file whose name it would have to sync.
  */
 @Tag("slow")
+@Tag("simulation")
 class KilledOnAFullDiskTest {
     private static final int SURVIVALS = 4;
 

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * between.
  */
 @Tag("slow")
+@Tag("simulation")
 class RandomOperationsTest {
     private static final int STEPS = 600;
 

@@ -38,6 +38,7 @@ import org.junit.jupiter.api.Test;
  * and used again, entries written forward, and a fetched snapshot takes the place of a log.
  */
 @Tag("slow")
+@Tag("simulation")
 class SnapshotCrashTest {
     private static final long SEED = 20260202;
     private static final int SURVIVALS = 6;

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * property {@code autopilot.seeds} sets the number of runs.
  */
 @Tag("slow")
+@Tag("simulation")
 class AutopilotSimulationTest {
     /** The zones of n1 to n5. */
     private static final List<String> ZONES = List.of("a", "b", "c", "a", "b");

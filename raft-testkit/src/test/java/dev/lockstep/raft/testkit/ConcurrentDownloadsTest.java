@@ -26,9 +26,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Simulated hosts with a small memory budget, whose node 2 needs a snapshot of every group. */
+@Tag("slow")
+@Tag("simulation")
 class ConcurrentDownloadsTest {
     private static final long SECOND = 1_000_000_000;
     private static final int GROUPS = 24;

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Kills busy leaders with default options, and measures the simulated time to the next commit. */
 @Tag("slow")
+@Tag("simulation")
 class FailoverTimeTest {
     private static final long MILLI = 1_000_000;
     private static final int SEEDS = Integer.getInteger("seeds", 25);

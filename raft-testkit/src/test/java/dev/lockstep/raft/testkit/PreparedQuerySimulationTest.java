@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The simulation checks linearizability with {@code ResultIndexChecker}. */
 @Tag("slow")
+@Tag("simulation")
 class PreparedQuerySimulationTest {
     private int runs;
 

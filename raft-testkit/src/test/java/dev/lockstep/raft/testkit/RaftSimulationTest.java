@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Whole clusters under the faults of their seeds; a failing test's message says how to replay it.
  */
+@Tag("simulation")
 class RaftSimulationTest {
     private static final int SEEDS = Boolean.getBoolean("lockstep.long") ? 1_200 : 250;
 

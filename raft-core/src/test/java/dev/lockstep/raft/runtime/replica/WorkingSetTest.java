@@ -14,9 +14,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The working sets of real replicas on busy loops. */
+@Tag("slow")
 class WorkingSetTest {
     private static final RaftOptions OPTIONS =
             RaftOptions.defaults().with().sleepAfter(Duration.ofSeconds(5)).build();

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Corrupts a small log in many ways and checks the outcome of recovery. */
+@Tag("simulation")
 class CorruptionTest {
     private static final int[] MASKS = {1, 0x80, 0xff};
     private static final boolean ALL_MASKS = Boolean.getBoolean("lockstep.long");

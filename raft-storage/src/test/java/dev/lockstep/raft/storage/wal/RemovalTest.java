@@ -25,6 +25,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A group's replica is taken from the log, and nobody who counts on it is deceived. */
@@ -280,6 +281,7 @@ class RemovalTest {
     }
 
     @Test
+    @Tag("slow")
     void removalIsAtomicAcrossACrashAtAnyPoint() throws IOException {
         CrashDisk whole = new CrashDisk();
         new Run().on(whole);

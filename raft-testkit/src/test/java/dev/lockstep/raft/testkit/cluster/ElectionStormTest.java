@@ -40,6 +40,7 @@ import org.slf4j.LoggerFactory;
 
 /** Many groups on hosts whose core loops get too little CPU, in simulated time. */
 @Tag("slow")
+@Tag("simulation")
 class ElectionStormTest {
     private static final int GROUPS = 100;
     private static final long SECOND = 1_000_000_000;

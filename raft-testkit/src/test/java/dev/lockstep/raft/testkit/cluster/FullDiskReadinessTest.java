@@ -21,11 +21,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A host with a full disk is ready exactly if it can serve a linearizable read. */
+@Tag("slow")
+@Tag("simulation")
 class FullDiskReadinessTest {
     private static final long SECOND = 1_000_000_000;
 

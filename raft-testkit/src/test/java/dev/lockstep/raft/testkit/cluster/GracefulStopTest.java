@@ -12,11 +12,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Proposals without a session, made on every host, have a known outcome when hosts restart. */
+@Tag("slow")
 class GracefulStopTest {
     private static final Duration INTERVAL = Duration.ofMillis(1);
 

@@ -28,11 +28,14 @@ import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Rolls out a release that adds the group "orders" to a simulated cluster that runs "stock". */
+@Tag("slow")
+@Tag("simulation")
 class NewGroupRolloutTest {
     private static final List<String> OLD = List.of("stock");
     private static final List<String> NEW = List.of("orders", "stock");

@@ -33,11 +33,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that a group that cannot compact stops at its share of the log, and stops no other. */
+@Tag("slow")
+@Tag("simulation")
 class SharedLogLimitTest {
     private static final int SEGMENT_BYTES = 64 << 10;
     private static final int LOG_BYTES = 24 * SEGMENT_BYTES;

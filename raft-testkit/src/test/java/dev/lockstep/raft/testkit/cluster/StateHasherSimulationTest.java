@@ -21,10 +21,13 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
+@Tag("simulation")
 class StateHasherSimulationTest {
     private static final Payload ONE = Payload.of(1);
     private static final RaftOptions DEFAULTS = RaftOptions.defaults();

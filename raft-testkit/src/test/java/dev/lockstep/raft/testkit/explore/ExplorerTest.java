@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
+@Tag("simulation")
 class ExplorerTest {
     /** Allows only the delivery of messages that are already in flight. */
     private static final Bounds NO_EVENTS = new Bounds(5, 8, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);

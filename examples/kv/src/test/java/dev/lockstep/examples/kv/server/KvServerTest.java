@@ -31,6 +31,7 @@ import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class KvServerTest {
@@ -391,6 +392,7 @@ class KvServerTest {
     }
 
     @Test
+    @Tag("slow")
     void stopsReadingFromAClientWithQueuedRequests() throws Exception {
         server.group.hold();
         Thread writer;
