@@ -3,6 +3,7 @@ package dev.lockstep.raft.backup;
 import dev.lockstep.raft.backup.StoredSet.State;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.runtime.backup.BackupSetLock;
+import dev.lockstep.raft.runtime.files.PortableNames;
 import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.PrivateFiles;
 import java.io.Closeable;
@@ -26,19 +27,28 @@ import org.jspecify.annotations.Nullable;
  */
 final class SetArchive {
     private final Path volume;
-    private final Path directory;
+    private final String name;
 
     SetArchive(Path volume, String name) {
         this.volume = volume;
-        directory = volume.resolve(name);
+        this.name = name;
+    }
+
+    /** Looks at the volume each time, because it may be mounted or replaced later. */
+    private Path directory() {
+        return PortableNames.resolve(volume, name, "", PortableNames.hasTwinIn(volume, name));
     }
 
     /** Creates this host's subdirectory if necessary, and excludes other writers. */
     Closeable lock() throws IOException {
         checkVolume();
+        Path directory = directory();
         if (!Files.isDirectory(directory)) {
             PrivateFiles.createDirectory(directory);
             Directories.sync(volume);
+        }
+        if (!directory.equals(directory())) {
+            return lock(); // a host whose name differs only in case has created it first
         }
         return BackupSetLock.acquire(directory);
     }
@@ -60,7 +70,7 @@ final class SetArchive {
             }
         }
         long number = sets.isEmpty() ? 1 : sets.get(0).number() + 1;
-        return new StoredSet(directory, number, started, State.UNFINISHED);
+        return new StoredSet(directory(), number, started, State.UNFINISHED);
     }
 
     /**
@@ -150,6 +160,7 @@ final class SetArchive {
     /** Returns the sets, newest first. */
     private List<StoredSet> list() throws IOException {
         checkVolume();
+        Path directory = directory();
         if (Files.notExists(directory)) {
             return List.of();
         }

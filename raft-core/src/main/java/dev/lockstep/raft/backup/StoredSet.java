@@ -8,13 +8,13 @@ import dev.lockstep.raft.runtime.backup.BackupJournal;
 import dev.lockstep.raft.runtime.backup.BackupManifest;
 import dev.lockstep.raft.runtime.backup.BackupReader;
 import dev.lockstep.raft.runtime.backup.BackupSetLock;
+import dev.lockstep.raft.runtime.files.BusyFiles;
 import dev.lockstep.raft.spi.Directories;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -101,7 +101,7 @@ record StoredSet(Path parent, long number, Instant started, State state) {
     /** Changes the state atomically and durably. */
     StoredSet renameTo(State next) throws IOException {
         StoredSet renamed = new StoredSet(parent, number, started, next);
-        Files.move(path(), renamed.path(), StandardCopyOption.ATOMIC_MOVE);
+        BusyFiles.rename(path(), renamed.path());
         Directories.sync(parent);
         return renamed;
     }
@@ -237,10 +237,10 @@ record StoredSet(Path parent, long number, Instant started, State state) {
         }
         BackupFile.deleteUnfinished(directory, groups);
         for (GroupId group : groups) {
-            Files.deleteIfExists(file(group));
+            BusyFiles.deleteIfExists(file(group));
         }
         for (String name : METADATA) {
-            Files.deleteIfExists(directory.resolve(name));
+            BusyFiles.deleteIfExists(directory.resolve(name));
         }
         if (Directories.list(directory).isEmpty()) {
             Files.delete(directory);
@@ -248,6 +248,6 @@ record StoredSet(Path parent, long number, Instant started, State state) {
     }
 
     private Path file(GroupId group) {
-        return path().resolve(group + BackupManifest.SUFFIX);
+        return BackupManifest.fileOf(path(), group);
     }
 }

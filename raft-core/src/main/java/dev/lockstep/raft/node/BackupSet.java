@@ -11,6 +11,7 @@ import dev.lockstep.raft.runtime.backup.BackupReader;
 import dev.lockstep.raft.runtime.backup.BackupSetLock;
 import dev.lockstep.raft.runtime.backup.Gzip;
 import dev.lockstep.raft.runtime.backup.SpaceGuard;
+import dev.lockstep.raft.runtime.files.PortableNames;
 import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.PrivateFiles;
 import java.io.Closeable;
@@ -30,6 +31,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Writes the backups of several groups to a directory, with a manifest that tells a restore whether
@@ -52,6 +54,10 @@ public final class BackupSet implements Closeable {
     private final NavigableSet<GroupId> missing = new TreeSet<>();
     private final Set<String> warnings = new LinkedHashSet<>();
     private final Set<GroupId> saving = new HashSet<>();
+
+    /** The folded names that several groups share. Does not change after {@link #load}. */
+    private final Set<String> twins = ConcurrentHashMap.newKeySet();
+
     private BackupJournal journal;
     private boolean sourceConfirmed;
     private boolean closed;
@@ -119,9 +125,13 @@ public final class BackupSet implements Closeable {
         return List.copyOf(missing);
     }
 
-    /** Returns the path of a group's backup. */
+    /**
+     * Returns the path of a group's backup: {@code GROUP.backup}, or an escaped name if that one
+     * would not work on Windows or macOS.
+     */
     public Path file(GroupId group) {
-        return directory.resolve(group + BackupManifest.SUFFIX);
+        boolean hasTwin = twins.contains(PortableNames.fold(group.name()));
+        return PortableNames.resolve(directory, group.name(), BackupManifest.SUFFIX, hasTwin);
     }
 
     /**
@@ -239,7 +249,9 @@ public final class BackupSet implements Closeable {
         // Once its files have been moved away, a set no longer occupies the directory.
         if (earlier != null
                 && (earlier.complete() || !earlier.cluster().equals(cluster))
-                && earlier.groups().stream().noneMatch(group -> Files.exists(file(group)))) {
+                && earlier.groups().stream()
+                        .noneMatch(
+                                group -> Files.exists(BackupManifest.fileOf(directory, group)))) {
             earlier = null;
         }
         if (earlier != null) {
@@ -253,6 +265,7 @@ public final class BackupSet implements Closeable {
             warnings.addAll(earlier.warnings());
             BackupFile.deleteUnfinished(directory, earlier.groups());
         }
+        findTwins();
         for (GroupId group : groups) {
             Path file = file(group);
             if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
@@ -272,6 +285,16 @@ public final class BackupSet implements Closeable {
         if (kept.isEmpty()) {
             sourceConfirmed = true;
             writeManifest(false);
+        }
+    }
+
+    private void findTwins() {
+        Set<String> seen = new HashSet<>();
+        for (GroupId group : groups) {
+            String folded = PortableNames.fold(group.name());
+            if (!seen.add(folded)) {
+                twins.add(folded);
+            }
         }
     }
 

@@ -91,6 +91,38 @@ class SetArchiveTest {
     }
 
     @Test
+    @DisabledOnOs({OS.WINDOWS, OS.MAC})
+    void retentionRecognizesEscapedNamesAndThoseOfEarlierReleases() throws IOException {
+        Path earlier = good("aux", "a", "A").path();
+        Files.move(earlier.resolve("aux+0.backup"), earlier.resolve("aux.backup"));
+        Files.move(earlier.resolve("a+0.backup"), earlier.resolve("a.backup"));
+        Files.move(earlier.resolve("A+1.backup"), earlier.resolve("A.backup"));
+        assertThat(BackupSet.verify(earlier)).hasSize(3);
+        good("aux", "a", "A");
+        StoredSet newest = good("aux", "a", "A");
+        archive.retain(1, histories("aux", "a", "A"));
+        assertRemaining(newest);
+    }
+
+    @Test
+    void hostsGetDirectoriesThatWorkOnEverySystem() throws IOException {
+        for (String host : List.of("c@N1", "aux.eu@n1", "c@n2.", "Prod@n1", "c@n1", "c@N1")) {
+            new SetArchive(volume, host).lock().close();
+        }
+        assertThat(volume.toFile().list())
+                .containsExactlyInAnyOrder("c@n1", "c@N1+4", "aux+eu@n1+0", "c@n2++0", "Prod@n1");
+    }
+
+    @Test
+    @DisabledOnOs({OS.WINDOWS, OS.MAC})
+    void hostsKeepTheDirectoriesOfEarlierReleases() throws IOException {
+        for (String host : List.of("c@N1", "aux.eu@n1", "c@n2.")) {
+            Path existing = Files.createDirectory(volume.resolve(host));
+            assertThat(new SetArchive(volume, host).next(now).parent()).isEqualTo(existing);
+        }
+    }
+
+    @Test
     void atLeastOneSetMustBeKept() {
         assertThatIllegalArgumentException().isThrownBy(() -> ScheduledBackups.to(volume).keep(0));
     }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import dev.lockstep.raft.Fsyncs;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.runtime.backup.BackupManifest;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,6 +60,54 @@ class BackupSetTest {
                                 "write journal, sync journal, sync sets/one",
                                 "sync sets/one", // the backup's name
                                 manifest));
+    }
+
+    @Test
+    void onlyNamesThatFailOnWindowsOrMacOsAreEscaped() throws IOException {
+        saveAll("aB", "Ab", "ab", "aux", "NUL.x", "Orders", "dot.");
+        assertThat(BackupSet.verify(directory)).hasSize(7);
+        assertThat(backupNames())
+                .containsExactlyInAnyOrder(
+                        "aB+2", "Ab+1", "ab+0", "aux+0", "NUL+x+7", "Orders", "dot.");
+    }
+
+    @Test
+    void resumedSetKeepsItsFileNamesWhenATwinIsAdded() throws IOException {
+        GroupId twin = GroupId.of("A");
+        try (BackupSet set = open(A)) {
+            set.save(A, backup("c", "a", 1), false);
+        }
+        try (BackupSet set = open(twin)) {
+            assertThat(set.missing()).containsExactly(twin);
+            assertThat(set.confirmSource(backup("c", "a", 1))).isTrue();
+            set.save(twin, backup("c", "A", 1), false);
+            set.complete(List.of());
+        }
+        assertThat(BackupSet.verify(directory)).hasSize(2);
+        assertThat(backupNames()).containsExactlyInAnyOrder("a", "A+1");
+    }
+
+    @Test
+    void unfinishedFileWithAnEscapedNameIsDeletedOnResuming() throws IOException {
+        open(GroupId.of("aux")).close();
+        Path left = Files.createFile(directory.resolve("aux+0.backup.0123abcd.unfinished"));
+        open(GroupId.of("aux")).close();
+        assertThat(left).doesNotExist();
+    }
+
+    private void saveAll(String... names) throws IOException {
+        try (BackupSet set = open(Stream.of(names).map(GroupId::of).toArray(GroupId[]::new))) {
+            for (String name : names) {
+                set.save(GroupId.of(name), backup("c", name, 1), false);
+            }
+            set.complete(List.of());
+        }
+    }
+
+    private List<String> backupNames() throws IOException {
+        return BackupManifest.backupsIn(directory).stream()
+                .map(file -> file.getFileName().toString().replace(".backup", ""))
+                .toList();
     }
 
     @Test

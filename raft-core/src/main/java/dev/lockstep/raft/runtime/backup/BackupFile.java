@@ -1,6 +1,8 @@
 package dev.lockstep.raft.runtime.backup;
 
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.runtime.files.BusyFiles;
+import dev.lockstep.raft.runtime.files.PortableNames;
 import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.PrivateFiles;
 import java.io.BufferedOutputStream;
@@ -20,6 +22,7 @@ import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Creates a backup file: writes it under a temporary name, syncs, verifies and then names it. */
 public final class BackupFile {
@@ -77,7 +80,7 @@ public final class BackupFile {
             approval.approve(verified);
             publish(temporary, file);
         } finally {
-            Files.deleteIfExists(temporary);
+            BusyFiles.deleteIfExists(temporary);
         }
         Directories.sync(directory);
         return new Saved(verified.header(), verified.bytes());
@@ -85,7 +88,11 @@ public final class BackupFile {
 
     /** Deletes a killed writer's temporary files of a set's groups. The caller excludes writers. */
     public static void deleteUnfinished(Path directory, Set<GroupId> groups) throws IOException {
-        Set<String> names = groups.stream().map(GroupId::name).collect(Collectors.toSet());
+        Set<String> names =
+                groups.stream()
+                        .map(GroupId::name)
+                        .flatMap(name -> Stream.of(name, PortableNames.escape(name)))
+                        .collect(Collectors.toSet());
         for (Path file : Directories.list(directory)) {
             Matcher name = UNFINISHED.matcher(String.valueOf(file.getFileName()));
             if (name.matches() && names.contains(name.group(1))) {

@@ -2,6 +2,8 @@ package dev.lockstep.raft.runtime.backup;
 
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.runtime.files.BusyFiles;
+import dev.lockstep.raft.runtime.files.PortableNames;
 import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.PrivateFiles;
 import java.io.IOException;
@@ -11,7 +13,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -76,6 +77,11 @@ public record BackupManifest(
         return Files.exists(directory.resolve(FILE), LinkOption.NOFOLLOW_LINKS);
     }
 
+    /** Returns the path at which a set has saved a group. */
+    public static Path fileOf(Path directory, GroupId group) {
+        return PortableNames.resolve(directory, group.name(), SUFFIX, false);
+    }
+
     /** Returns the files in a directory that are named like backups. */
     public static List<Path> backupsIn(Path directory) throws IOException {
         return Directories.list(directory).stream()
@@ -134,7 +140,7 @@ public record BackupManifest(
             }
             channel.force(true);
         }
-        Files.move(temporary, directory.resolve(FILE), StandardCopyOption.ATOMIC_MOVE);
+        BusyFiles.rename(temporary, directory.resolve(FILE));
         Directories.sync(directory);
         BackupJournal.delete(directory);
     }

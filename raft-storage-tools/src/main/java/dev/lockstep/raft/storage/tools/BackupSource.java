@@ -30,7 +30,7 @@ final class BackupSource implements ReplaySource {
     }
 
     static BackupSource ofSet(Path directory, GroupId group) throws IOException {
-        Path file = directory.resolve(group + BackupManifest.SUFFIX);
+        Path file = BackupManifest.fileOf(directory, group);
         if (Files.exists(file)) {
             return ofFile(file, group);
         }

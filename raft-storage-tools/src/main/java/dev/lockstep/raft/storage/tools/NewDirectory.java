@@ -3,6 +3,7 @@ package dev.lockstep.raft.storage.tools;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.runtime.files.BusyFiles;
 import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.PrivateFiles;
@@ -12,7 +13,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -155,7 +155,7 @@ final class NewDirectory implements Closeable {
                 moveUp(unfinished, target);
             }
         } else {
-            Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
+            BusyFiles.rename(unfinished, target);
             syncParentOf(target);
         }
     }
@@ -180,8 +180,7 @@ final class NewDirectory implements Closeable {
             if (StorageInspection.isLock(file)) {
                 Files.delete(file);
             } else {
-                Files.move(
-                        file, target.resolve(file.getFileName()), StandardCopyOption.ATOMIC_MOVE);
+                BusyFiles.rename(file, target.resolve(file.getFileName()));
                 Directories.sync(target);
             }
         }
@@ -192,7 +191,7 @@ final class NewDirectory implements Closeable {
     /** Prevents hosts from starting from a directory, without deleting its files. */
     static void retire(Path left, AuditRecord audit) throws IOException {
         audit.appendTo(left);
-        Files.move(left.resolve(IDENTITY), left.resolve(RETIRED), StandardCopyOption.ATOMIC_MOVE);
+        BusyFiles.rename(left.resolve(IDENTITY), left.resolve(RETIRED));
         Directories.sync(left);
     }
 

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.io;
 
+import dev.lockstep.raft.runtime.files.BusyFiles;
 import java.nio.file.OpenOption;
 
 /**
@@ -10,9 +11,18 @@ final class DirectOption {
     private DirectOption() {}
 
     /**
-     * @throws UnsupportedOperationException if the JDK lacks the option
+     * @throws UnsupportedOperationException if the JDK lacks the option, or runs on Windows
      */
     static OpenOption find() {
+        return find(BusyFiles.WINDOWS);
+    }
+
+    static OpenOption find(boolean windows) {
+        if (windows) {
+            // The leaked handle keeps the file from being replaced or removed until the JVM ends.
+            throw new UnsupportedOperationException(
+                    "on Windows the JDK leaks a handle for each file opened for direct I/O");
+        }
         try {
             return (OpenOption)
                     Class.forName("com.sun.nio.file.ExtendedOpenOption")

@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage.io;
 
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.files.BusyFiles;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.PrivateFiles;
@@ -13,7 +14,6 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -170,6 +170,9 @@ public final class FileSystemDisk implements Disk {
                                     + "one its own directory. Never copy or delete files in a "
                                     + "directory that is in use."));
         }
+        if (BusyFiles.WINDOWS) {
+            WindowsDeletion.deleteLeftovers(directory);
+        }
         return () -> {
             try (lock) {
                 directorySync.close();
@@ -184,7 +187,10 @@ public final class FileSystemDisk implements Disk {
 
     private List<String> listNow() throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
-            return files.map(file -> String.valueOf(file.getFileName())).sorted().toList();
+            return files.map(file -> String.valueOf(file.getFileName()))
+                    .filter(name -> !WindowsDeletion.isLeftover(name))
+                    .sorted()
+                    .toList();
         }
     }
 
@@ -243,8 +249,7 @@ public final class FileSystemDisk implements Disk {
     @Override
     public void rename(String from, String to) throws IOException {
         try {
-            Files.move(
-                    directory.resolve(from), directory.resolve(to), StandardCopyOption.ATOMIC_MOVE);
+            BusyFiles.rename(directory.resolve(from), directory.resolve(to));
         } catch (IOException e) {
             throw DiskFullDetector.translate(directory, e);
         }
@@ -253,7 +258,11 @@ public final class FileSystemDisk implements Disk {
     @Override
     public void delete(String name) throws IOException {
         try {
-            Files.delete(directory.resolve(name));
+            if (BusyFiles.WINDOWS) {
+                WindowsDeletion.delete(directory.resolve(name));
+            } else {
+                Files.delete(directory.resolve(name));
+            }
         } catch (IOException e) {
             throw DiskFullDetector.translate(directory, e);
         }

@@ -75,6 +75,11 @@ public final class SegmentFactory {
         return new Segment(header, openCreated(FileNames.segment(sequence)));
     }
 
+    /** Opens an unused segment again after its file was closed. */
+    Segment reopen(Segment closed) throws IOException {
+        return new Segment(closed.header(), openCreated(closed.name()));
+    }
+
     /** The creation cannot be repeated, so a disk that is now read-only counts as failed. */
     private Disk.File openCreated(String name) throws IOException {
         try {

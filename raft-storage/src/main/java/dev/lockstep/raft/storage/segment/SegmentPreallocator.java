@@ -1,6 +1,7 @@
 package dev.lockstep.raft.storage.segment;
 
 import dev.lockstep.raft.model.DiskFullException;
+import dev.lockstep.raft.runtime.files.BusyFiles;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.storage.io.FileNames;
 import dev.lockstep.raft.storage.io.IoExecutors;
@@ -164,7 +165,10 @@ public final class SegmentPreallocator implements Closeable {
                 return ready;
             }
         }
-        Segment made = create(sequence, atLeastBlocks);
+        Segment made =
+                ready != null && BusyFiles.WINDOWS
+                        ? replaceClosed(ready, atLeastBlocks)
+                        : create(sequence, atLeastBlocks);
         next = null;
         lastTaken = sequence;
         continueAfter(made);
@@ -172,6 +176,17 @@ public final class SegmentPreallocator implements Closeable {
             ready.file().close();
         }
         return made;
+    }
+
+    /** Windows cannot rename a file over one that is open. */
+    private Segment replaceClosed(Segment ready, int atLeastBlocks) throws IOException {
+        ready.file().close();
+        try {
+            return create(ready.sequence(), atLeastBlocks);
+        } catch (DiskFullException e) {
+            next = CompletableFuture.completedFuture(factory.reopen(ready));
+            throw e;
+        }
     }
 
     private Segment create(long sequence, int atLeastBlocks) throws IOException {
