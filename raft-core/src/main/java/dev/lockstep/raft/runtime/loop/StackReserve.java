@@ -4,7 +4,9 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.lang.invoke.MethodHandles;
+import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import org.slf4j.LoggerFactory;
 
 /**
  * Makes a thread that is nearly out of stack overflow before a call changes any state.
@@ -25,7 +27,7 @@ final class StackReserve {
      */
     private static final int PADDING_BYTES = 400;
 
-    private static final Consumer<Object> LARGE_FRAME = define();
+    private static final Consumer<Object> LARGE_FRAME = generateOrSkip(StackReserve::define);
 
     /** Volatile, so that the compiler cannot prove it non-null and remove the method's body. */
     private static volatile Object argument = new Object();
@@ -37,15 +39,26 @@ final class StackReserve {
         LARGE_FRAME.accept(argument);
     }
 
-    @SuppressWarnings("unchecked") // the generated class implements Consumer
-    private static Consumer<Object> define() {
+    /** Returns the generated check, or one that does nothing if the runtime cannot generate it. */
+    static Consumer<Object> generateOrSkip(Callable<Consumer<Object>> generator) {
         try {
-            Class<?> type =
-                    MethodHandles.lookup().defineHiddenClass(classFile(), true).lookupClass();
-            return (Consumer<Object>) type.getConstructor().newInstance();
-        } catch (IOException | ReflectiveOperationException | RuntimeException | LinkageError e) {
-            return unused -> {}; // without generated classes, an overflow in a call stops the host
+            return generator.call();
+        } catch (Exception | Error e) { // a runtime without class definition may throw any Error
+            LoggerFactory.getLogger(StackReserve.class)
+                    .warn(
+                            "Cannot generate the class that checks a caller's free stack: {}. A"
+                                    + " thread that overflows its stack inside a Lockstep call will"
+                                    + " stop the host as if it had crashed. Acknowledged writes stay"
+                                    + " safe. Do not call Lockstep from deep recursion",
+                            e.toString());
+            return unused -> {};
         }
+    }
+
+    @SuppressWarnings("unchecked") // the generated class implements Consumer
+    private static Consumer<Object> define() throws IOException, ReflectiveOperationException {
+        Class<?> type = MethodHandles.lookup().defineHiddenClass(classFile(), true).lookupClass();
+        return (Consumer<Object>) type.getConstructor().newInstance();
     }
 
     /** Returns a consumer that calls {@code getClass} on its argument (JVMS, chapter 4). */
