@@ -4,6 +4,7 @@ import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.config.HostConfig;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
@@ -11,8 +12,10 @@ import org.springframework.core.env.ConfigurableEnvironment;
 
 /** The beans of a remote client. */
 @Configuration(proxyBeanMethods = false)
-@Conditional(Mode.Client.class)
+@Conditional(PropertyCondition.Client.class)
 final class ClientConfiguration {
+    static final String AOT_GROUPS = "lockstepClientGroups";
+
     private static final Logger LOG = LoggerFactory.getLogger(ClientConfiguration.class);
 
     @Bean
@@ -22,7 +25,15 @@ final class ClientConfiguration {
     }
 
     @Bean
+    @ConditionalOnMissingBean(name = "lockstepGroups")
     RaftGroups lockstepGroups(RaftClient client) {
         return client::group;
+    }
+
+    /** An AOT build defines the member's beans too, and one of them has the usual name. */
+    @Bean(AOT_GROUPS)
+    @Conditional(AotBuild.class)
+    RaftGroups aotGroups(RaftClient client) {
+        return lockstepGroups(client);
     }
 }

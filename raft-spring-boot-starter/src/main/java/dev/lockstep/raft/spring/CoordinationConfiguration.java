@@ -8,12 +8,12 @@ import java.time.Duration;
 import java.util.Optional;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
@@ -21,7 +21,7 @@ import org.springframework.integration.support.locks.LockRegistry;
 
 /** {@link Coordination}, and its adapters for the libraries that are on the class path. */
 @Configuration(proxyBeanMethods = false)
-@ConditionalOnBooleanProperty(name = "lockstep.coordination.enabled", matchIfMissing = true)
+@Conditional(PropertyCondition.CoordinationEnabled.class)
 final class CoordinationConfiguration {
     @Bean
     @Lazy(false)

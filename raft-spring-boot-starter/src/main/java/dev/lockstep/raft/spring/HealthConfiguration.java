@@ -9,16 +9,12 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClas
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Condition;
-import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.core.env.Environment;
-import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /** The {@code lockstep} health indicator. Boot 3 and 4 have its types in different packages. */
 @Configuration(proxyBeanMethods = false)
-@Conditional(HealthConfiguration.Enabled.class)
+@Conditional(PropertyCondition.HealthEnabled.class)
 final class HealthConfiguration {
     private static final String BEAN = "lockstepHealthIndicator";
     private static final String BOOT_3_TYPE =
@@ -51,18 +47,6 @@ final class HealthConfiguration {
                 HealthReport report = HealthReport.of(host, coordination);
                 return Health.status(report.status()).withDetails(report.details()).build();
             };
-        }
-    }
-
-    static final class Enabled implements Condition {
-        @Override
-        public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-            Environment environment = context.getEnvironment();
-            boolean byDefault =
-                    environment.getProperty(
-                            "management.health.defaults.enabled", Boolean.class, true);
-            return environment.getProperty(
-                    "management.health.lockstep.enabled", Boolean.class, byDefault);
         }
     }
 }

@@ -5,9 +5,10 @@ import java.util.concurrent.Executor;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.env.ConfigurableEnvironment;
 
 /**
  * Runs a host, or a remote client if {@code lockstep.client.seeds} is set. Startup never waits for
@@ -18,7 +19,7 @@ import org.springframework.context.annotation.Import;
  * Lockstep.
  */
 @AutoConfiguration
-@ConditionalOnBooleanProperty(name = "lockstep.enabled", matchIfMissing = true)
+@Conditional(PropertyCondition.StarterEnabled.class)
 @Import({
     MemberConfiguration.class,
     ClientConfiguration.class,
@@ -27,6 +28,12 @@ import org.springframework.context.annotation.Import;
 })
 public final class LockstepAutoConfiguration {
     LockstepAutoConfiguration() {}
+
+    @Bean
+    @Conditional(AotBuild.class)
+    static AotBeanSelector lockstepAotBeanSelector(ConfigurableEnvironment environment) {
+        return new AotBeanSelector(environment);
+    }
 
     /** An executor that is set to finish its tasks does so only when it is destroyed. */
     @Bean

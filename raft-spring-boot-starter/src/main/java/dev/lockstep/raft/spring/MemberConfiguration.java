@@ -31,7 +31,7 @@ import org.springframework.util.FileSystemUtils;
 
 /** The beans of a cluster member. They are never lazy, because the peers need this host's vote. */
 @Configuration(proxyBeanMethods = false)
-@Conditional(Mode.Member.class)
+@Conditional(PropertyCondition.Member.class)
 @Lazy(false)
 final class MemberConfiguration implements DisposableBean {
     private static final Logger LOG = LoggerFactory.getLogger(MemberConfiguration.class);

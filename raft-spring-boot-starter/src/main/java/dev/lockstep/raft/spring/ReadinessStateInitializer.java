@@ -18,13 +18,7 @@ final class ReadinessStateInitializer
     @Override
     public void initialize(ConfigurableApplicationContext context) {
         ConfigurableEnvironment environment = context.getEnvironment();
-        List<String> included =
-                Binder.get(environment)
-                        .bind(
-                                "management.endpoint.health.group.readiness.include",
-                                Bindable.listOf(String.class))
-                        .orElse(List.of());
-        if (included.containsAll(List.of("readinessState", "lockstep"))) {
+        if (isNeeded(environment)) {
             environment
                     .getPropertySources()
                     .addLast(
@@ -32,5 +26,15 @@ final class ReadinessStateInitializer
                                     "lockstepReadiness",
                                     Map.of("management.health.readinessstate.enabled", true)));
         }
+    }
+
+    static boolean isNeeded(ConfigurableEnvironment environment) {
+        List<String> included =
+                Binder.get(environment)
+                        .bind(
+                                "management.endpoint.health.group.readiness.include",
+                                Bindable.listOf(String.class))
+                        .orElse(List.of());
+        return included.containsAll(List.of("readinessState", "lockstep"));
     }
 }
