@@ -27,6 +27,7 @@ import picocli.CommandLine.Option;
         versionProvider = Version.class)
 public final class Demo implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final boolean WINDOWS = System.getProperty("os.name", "").startsWith("Windows");
 
     @Option(
             names = "--check",
@@ -101,12 +102,16 @@ public final class Demo implements Callable<Integer> {
         // A follower's endpoint keeps working when the user kills the leader.
         String endpoint = cluster.endpoint((leader + 1) % DemoCluster.NODES);
         print("Dashboard: " + endpoint + "/");
-        print("Status:    raft-cli/lockstep status --endpoint " + endpoint);
+        String tool = WINDOWS ? "java -jar raft-cli/target/lockstep.jar" : "raft-cli/lockstep";
+        print("Status:    " + tool + " status --endpoint " + endpoint);
+        if (WINDOWS) {
+            print("Build that tool with: mvn -Dquick -DskipTests -pl raft-cli -am package");
+        }
         print("Changes and backups also need --token-file " + cluster.tokenFile());
         print("");
-        print(
-                "Try SET greeting hello on one and GET greeting on another, then kill"
-                        + " -9 the leader and repeat.");
+        print("Try SET greeting hello on one and GET greeting on another.");
+        String kill = WINDOWS ? "taskkill /F /PID" : "kill -9";
+        print("Then end the leader's process with " + kill + " and repeat.");
         print("Data is in " + directory + ". Role changes are logged below. Press Ctrl-C to stop.");
         print("");
     }

@@ -46,7 +46,7 @@ final class DemoCheck {
         writeThrough("before", all);
         readThrough(all);
 
-        progress.accept("kill -9 " + DemoCluster.name(leader));
+        progress.accept("killing " + DemoCluster.name(leader));
         ServerProcess victim = cluster.process(leader);
         if (victim == null) {
             throw new IOException(DemoCluster.name(leader) + " was never started");

@@ -73,8 +73,8 @@ final class ServerProcess {
                 lines.accept(line);
             }
         } catch (IOException e) {
-            // Process.destroy closes the stream.
-            lines.accept("stop requested");
+            // Killing the process closes the stream.
+            lines.accept("killed");
         }
     }
 
@@ -86,15 +86,22 @@ final class ServerProcess {
         return process.pid();
     }
 
-    /** Sends SIGKILL and waits for the process to exit. */
+    /** Ends the process as a crash would, and waits for it to exit. */
     void kill() throws InterruptedException {
         process.destroyForcibly();
         process.waitFor();
     }
 
-    /** Sends SIGTERM, then SIGKILL if the process does not exit in time. */
+    /**
+     * Stops the server by closing its standard input, because Windows has no signal for an orderly
+     * stop. Kills it if it does not exit in time.
+     */
     void stop() throws InterruptedException {
-        process.destroy();
+        try {
+            process.getOutputStream().close();
+        } catch (IOException e) {
+            process.destroy();
+        }
         if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
             kill();
         }
