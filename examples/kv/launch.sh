@@ -1,6 +1,8 @@
 # Sourced by server and demo: functions that find Java, build the server and compute its class path.
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+separator=:
+case $OSTYPE in msys* | cygwin*) here=$(cygpath -m "$here") separator=';' ;; esac # for a Windows JVM
 root=$(cd "$here/../.." && pwd)
 java=java
 if [ -n "${JAVA_HOME:-}" ]; then
@@ -15,7 +17,7 @@ die() {
 need_java() {
     command -v "$java" >/dev/null 2>&1 || die "JDK 17 or later is required: '$java' was not found. Install a JDK or set JAVA_HOME."
     local version
-    version=$("$java" -XshowSettings:properties -version 2>&1 | sed -n 's/^ *java\.specification\.version = //p')
+    version=$("$java" -XshowSettings:properties -version 2>&1 | tr -d '\r' | sed -n 's/^ *java\.specification\.version = //p')
     version=${version#1.}
     [ "${version:-0}" -ge 17 ] 2>/dev/null || die "JDK 17 or later is required: '$java' has version ${version:-unknown}. Set JAVA_HOME."
 }
@@ -55,5 +57,5 @@ build() {
 }
 
 class_path() {
-    echo "$(server_jar):$here/target/lib/*"
+    echo "$(server_jar)$separator$here/target/lib/*"
 }
