@@ -193,7 +193,7 @@ final class DemoCheck {
                     + field(digest, "keys")
                     + " keys (sha256 "
                     + field(digest, "sha256").substring(0, 16)
-                    + "…)";
+                    + "...)";
         }
     }
 
