@@ -30,7 +30,7 @@ import java.util.concurrent.locks.LockSupport;
  * press B S R    proposes B-byte commands for S seconds, at R per second in an open loop
  * </pre>
  *
- * The last two return four counts: completed, rejected, unknown outcome and offered.
+ * The last two return four counts: completed, refused, unknown outcome and offered.
  */
 public final class OverloadHost {
     private static final int BATCH = 1_024;

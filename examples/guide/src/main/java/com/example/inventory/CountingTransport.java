@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** Counts the messages that another transport rejects. */
+/** Counts the messages that another transport refuses. */
 record CountingTransport(Transport delegate, LongAdder rejected) implements Transport {
     @Override
     public void start(HostIdentity identity, Peers peers, Receiver receiver) throws IOException {

@@ -17,7 +17,7 @@ import picocli.CommandLine.ScopeType;
 
 /** The options and variables that say how to reach the cluster. */
 final class Connection {
-    /** Not {@code LOCKSTEP_}: a server rejects unknown variables with its own prefix. */
+    /** Not {@code LOCKSTEP_}: a server refuses unknown variables with its own prefix. */
     private static final String PREFIX = "LOCKSTEPCTL_";
 
     @Option(

@@ -165,7 +165,7 @@ final class MembersCommand {
                 });
     }
 
-    /** Rejects a name for which every group would be skipped. A rerun finds only the successor. */
+    /** Refuses a name for which every group would be skipped. A rerun finds only the successor. */
     private void requireAnyMember(NodeId node, NodeId successor) {
         List<String> names = List.of(node.value(), successor.value());
         if (connection.open().status().nodes().stream()

@@ -45,8 +45,8 @@ public final class ClientServer implements AutoCloseable {
     }
 
     /**
-     * Closes the port, rejects new requests, answers the accepted ones, and closes all connections.
-     * Clients send the rejected requests to other hosts. A request that is still running after 5
+     * Closes the port, refuses new requests, answers the accepted ones, and closes all connections.
+     * Clients send the refused requests to other hosts. A request that is still running after 5
      * seconds has an unknown outcome. The host keeps running.
      */
     @Override

@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Authorizes the requests of one connection and runs them on the host. Runs on the event loop. */
 final class RequestDispatcher {
-    private record Rejection(long epoch, RaftException cause) {}
+    private record Refusal(long epoch, RaftException cause) {}
 
-    private static final int MAX_REJECTIONS = 1024;
+    private static final int MAX_REFUSALS = 1024;
 
     /** This many small urgent commands of a connection may exceed its client's limits. */
     private static final int RESERVED_REQUESTS = 64;
@@ -45,7 +45,7 @@ final class RequestDispatcher {
     private final ConnectionMemory memory;
     private final BiConsumer<Long, Response> responses;
     private final Map<String, ServedGroup> batchGroups = new HashMap<>();
-    private final Map<String, Rejection> rejections = new HashMap<>();
+    private final Map<String, Refusal> refusals = new HashMap<>();
     private final Subscriptions subscriptions;
     private final LongObjectMap<CompletableFuture<?>> proposals = new LongObjectHashMap<>();
     private final Set<String> described = new HashSet<>();
@@ -189,7 +189,7 @@ final class RequestDispatcher {
     }
 
     private void admit(Request.ToGroup request, ServedGroup served) {
-        Rejection earlier = rejections.get(request.group());
+        Refusal earlier = refusals.get(request.group());
         if (earlier != null
                 && request instanceof Request.Proposal proposal
                 && proposal.epoch() == earlier.epoch) {
@@ -325,7 +325,7 @@ final class RequestDispatcher {
         if (request instanceof Request.Proposal) {
             proposals.put(id, result);
         }
-        // An immediate rejection must be recorded before the next proposal is read.
+        // An immediate refusal must be recorded before the next proposal is read.
         Executor executor = result.isDone() ? this::runOnLoop : server.loop();
         ResultAccount results = memory.results();
         var unused =
@@ -432,10 +432,10 @@ final class RequestDispatcher {
                 && proposal.epoch() != 0
                 && !proposal.isUrgent()
                 && failure.isRetryable()) {
-            if (rejections.size() >= MAX_REJECTIONS) {
-                rejections.clear(); // safe, because the client enforces the order
+            if (refusals.size() >= MAX_REFUSALS) {
+                refusals.clear(); // safe, because the client enforces the order
             }
-            rejections.put(proposal.group(), new Rejection(proposal.epoch(), cause));
+            refusals.put(proposal.group(), new Refusal(proposal.epoch(), cause));
         }
         responses.accept(id, failure);
     }

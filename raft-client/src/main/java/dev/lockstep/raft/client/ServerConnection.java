@@ -23,7 +23,7 @@ final class ServerConnection extends FrameHandler {
     private static final long IDLE_MILLIS = 30_000;
 
     /**
-     * How long a closing server keeps rejecting the requests of a client that stays connected. This
+     * How long a closing server keeps refusing the requests of a client that stays connected. This
      * exceeds the probe interval, so a client that ignores the final failure also stops sending.
      */
     private static final long LINGER_MILLIS = 1000;

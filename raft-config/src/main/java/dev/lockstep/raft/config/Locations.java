@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads plain paths and {@code file:} locations, and rejects what only resembles a path. */
+/** Reads plain paths and {@code file:} locations, and refuses what only resembles a path. */
 final class Locations {
     private static final Logger LOG = LoggerFactory.getLogger(Locations.class);
     private static final Pattern FILE = Pattern.compile("(?i)file:(?://([^/]*))?(.*)");

@@ -11,7 +11,7 @@ import java.util.concurrent.locks.Lock;
  * supported.
  *
  * <p>A holder that is paused or cut off loses the lock. Pass {@link #token} to the protected
- * resource, and have it reject tokens below the highest that it has seen. After a loss, {@link
+ * resource, and have it refuse tokens below the highest that it has seen. After a loss, {@link
  * #unlock} and {@link #token} throw {@link LockLostException} until the thread has unlocked as
  * often as it locked. If it tries to lock before then, the first attempt throws too, and later ones
  * acquire again, with a new token and a hold count of 1.

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class AppliedState {
     private static final byte FORMAT = 1;
 
-    /** Adds the session quota. Used only while there is one, because older versions reject it. */
+    /** Adds the session quota. Used only while there is one, because older versions refuse it. */
     private static final byte FORMAT_WITH_QUOTA = 2;
 
     private static final int HEADER_BYTES = 1 + 8 + 8;

@@ -285,8 +285,8 @@ public final class RaftCore {
             roles.current().onStateHash(hashed.hash());
         } else if (event instanceof Event.SpaceChanged changed) {
             storage.onSpaceChanged(changed.space());
-        } else if (event instanceof Event.WriteRejected unwritten) {
-            storage.onWriteRejected(unwritten.log());
+        } else if (event instanceof Event.WriteRefused unwritten) {
+            storage.onWriteRefused(unwritten.log());
         } else if (event instanceof Event.Failed failed) {
             roles.halt(failed.fault());
         }

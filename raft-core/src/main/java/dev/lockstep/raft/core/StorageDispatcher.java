@@ -49,10 +49,10 @@ final class StorageDispatcher {
     }
 
     /**
-     * Resubmits the state that storage rejected, and entries once there is space. Messages that
+     * Resubmits the state that storage refused, and entries once there is space. Messages that
      * depended on the write are dropped.
      */
-    void onWriteRejected(WrittenLog held) {
+    void onWriteRefused(WrittenLog held) {
         onSpaceChanged(LogRoom.DISK_FULL);
         state.disk.withholdEntries();
         state.log.resumeAfter(held);

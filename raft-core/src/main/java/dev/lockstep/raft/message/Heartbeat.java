@@ -7,7 +7,7 @@ package dev.lockstep.raft.message;
  * @param commit the leader's commit index, capped at the receiver's match index
  * @param round the leader's heartbeat round, echoed in the reply (§6.4)
  * @param cutOff whether the leader has not heard from a quorum for half an election timeout. If so,
- *     this heartbeat is no reason to reject vote requests
+ *     this heartbeat is no reason to refuse vote requests
  */
 public record Heartbeat(long term, long commit, long round, boolean cutOff) implements Message {
     public Heartbeat {

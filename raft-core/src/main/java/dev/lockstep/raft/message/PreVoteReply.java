@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param term the requested term if granted, otherwise the sender's term
  * @param granted whether the sender would grant its vote
- * @param leader on a rejection, the leader that the sender is in contact with, if any; otherwise
+ * @param leader on a refusal, the leader that the sender is in contact with, if any; otherwise
  *     {@code null}
  * @param leaderHasQuorum whether that leader reported recent contact with a quorum, in which case
  *     no election is needed

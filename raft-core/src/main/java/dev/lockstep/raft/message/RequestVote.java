@@ -8,7 +8,7 @@ import dev.lockstep.raft.model.LogPosition;
  * @param term the candidate's term
  * @param last the position of the candidate's last entry
  * @param transfer whether the leader requested this election, so that contact with that leader is
- *     no reason to reject it (§4.2.3)
+ *     no reason to refuse it (§4.2.3)
  */
 public record RequestVote(long term, LogPosition last, boolean transfer) implements Message {
     public RequestVote {

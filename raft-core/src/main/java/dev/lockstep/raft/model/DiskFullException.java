@@ -3,9 +3,9 @@ package dev.lockstep.raft.model;
 import java.io.IOException;
 
 /**
- * Signals that a write was rejected because the disk is full, over quota or read-only. The
- * rejection came before any sync, so the data is known not to be stored and the write can be
- * retried when space is available. A failed fsync is never reported with this exception.
+ * Signals that a write was refused because the disk is full, over quota or read-only. The refusal
+ * came before any sync, so the data is known not to be stored and the write can be retried when
+ * space is available. A failed fsync is never reported with this exception.
  */
 public final class DiskFullException extends IOException {
     private static final long serialVersionUID = 1;

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.model;
 
 /**
- * The reason why a replica or host halted or rejected something. See {@code
+ * The reason why a replica or host halted or refused something. See {@code
  * docs/operations/troubleshooting.md} for remedies.
  *
  * @param code a stable identifier for programs and alerts

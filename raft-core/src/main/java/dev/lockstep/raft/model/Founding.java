@@ -5,7 +5,7 @@ import java.util.UUID;
 
 /**
  * A group's bootstrap record: the initial membership that its initial voters agreed on. A replica
- * that has persisted one record rejects any other, which prevents a second bootstrap of the group.
+ * that has persisted one record refuses any other, which prevents a second bootstrap of the group.
  *
  * @param uuid a random ID generated at bootstrap, which distinguishes groups with the same name
  * @param initial the membership before the first log entry

@@ -3,12 +3,12 @@ package dev.lockstep.raft.model;
 import java.time.Duration;
 
 /**
- * Signals backpressure: the call was rejected because a bounded queue is full, or because the state
+ * Signals backpressure: the call was refused because a bounded queue is full, or because the state
  * machine is not expected to reach it before its deadline. It had no effect and can be retried
  * after {@link #retryAfter}.
  *
- * <p>To keep rejections cheap, this exception has no stack trace, and concurrent calls may share
- * one instance.
+ * <p>To keep refusals cheap, this exception has no stack trace, and concurrent calls may share one
+ * instance.
  */
 public final class Overloaded extends NotDone {
     private static final long serialVersionUID = 1;

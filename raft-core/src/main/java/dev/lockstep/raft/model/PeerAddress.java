@@ -56,7 +56,7 @@ public record PeerAddress(NodeId node, String host, int port) {
      * Parses peers separated by commas or line breaks, such as {@code n1=a:1, n2=b:2}. Blank items
      * are skipped.
      *
-     * @throws IllegalArgumentException if {@link #parse} rejects an item
+     * @throws IllegalArgumentException if {@link #parse} refuses an item
      */
     public static List<PeerAddress> parseList(String text) {
         return text.replace(',', '\n')

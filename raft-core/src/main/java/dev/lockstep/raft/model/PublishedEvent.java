@@ -9,7 +9,7 @@ import java.util.Objects;
  * @param data the event's content
  */
 public record PublishedEvent(String topic, Payload data) {
-    /** Rejects null components. */
+    /** Refuses null components. */
     public PublishedEvent {
         Objects.requireNonNull(topic, "topic");
         Objects.requireNonNull(data, "data");

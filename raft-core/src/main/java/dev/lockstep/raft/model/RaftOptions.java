@@ -450,9 +450,9 @@ public record RaftOptions(
 
         /**
          * Sets the limit on the pending proposals and reads of all groups on a host. Above it,
-         * groups that exceed their share reject requests; above twice the limit, all groups do.
+         * groups that exceed their share refuse requests; above twice the limit, all groups do.
          * Entries that cannot be evicted may also exceed {@code hostCacheBytes} by this amount,
-         * after which leaders with entries in flight reject proposals. Default: 128 MiB.
+         * after which leaders with entries in flight refuse proposals. Default: 128 MiB.
          */
         public Builder hostPendingBytes(int value) {
             hostPendingBytes = value;

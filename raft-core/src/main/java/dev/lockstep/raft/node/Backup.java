@@ -56,7 +56,7 @@ public final class Backup implements AutoCloseable {
      * Writes this backup to a stream, which is flushed and left open.
      *
      * @param gzip whether to compress the output
-     * @throws IOException if reading or writing fails; a restore rejects partial output
+     * @throws IOException if reading or writing fails; a restore refuses partial output
      * @throws IllegalStateException if this backup has been read before
      */
     public void writeTo(OutputStream out, boolean gzip) throws IOException {

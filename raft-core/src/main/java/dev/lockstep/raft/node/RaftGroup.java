@@ -322,7 +322,7 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      * Starts closing this replica and returns immediately. Wait for {@link #stopped} before you
      * release resources that the state machine uses.
      *
-     * <p>New calls are rejected, and a leader transfers leadership first. Accepted requests run to
+     * <p>New calls are refused, and a leader transfers leadership first. Accepted requests run to
      * completion unless there is no leader, in which case they fail with {@link NotDone} or {@link
      * OutcomeUnknown}. The replica's votes and acknowledged entries remain durable.
      */

@@ -679,7 +679,7 @@ public final class RaftHost implements AutoCloseable {
          * Sets the options of one group, in place of the host's {@link #options}. Derive them from
          * the host's using {@link RaftOptions#with}.
          *
-         * <p>{@link #start} rejects them if {@code hostCacheBytes} or {@code hostPendingBytes}
+         * <p>{@link #start} refuses them if {@code hostCacheBytes} or {@code hostPendingBytes}
          * differs from the host's, if {@code sleepAfter} is set and {@code electionTimeout} differs
          * from the host's, or if messages would be too large for the transport.
          */

@@ -51,7 +51,7 @@ public interface RaftSession extends AutoCloseable {
      */
     CompletableFuture<Payload> propose(Payload command);
 
-    /** Rejects further commands, and ends the session once its pending commands have finished. */
+    /** Refuses further commands, and ends the session once its pending commands have finished. */
     @Override
     void close();
 }

@@ -29,7 +29,7 @@ public final class TypedSession<C, R> implements AutoCloseable {
         return client.proposeWith(session::propose, command);
     }
 
-    /** Rejects further commands, and ends the session once its pending commands have finished. */
+    /** Refuses further commands, and ends the session once its pending commands have finished. */
     @Override
     public void close() {
         session.close();

@@ -166,6 +166,6 @@ final class CoreLoops implements HostFailureDetector.Groups {
     /** A group that is closing or failed to open counts as not open, because it may never reply. */
     boolean isOpen(long group) {
         GroupHandle handle = open.apply(group);
-        return handle != null && handle.lifecycle().rejection() == null;
+        return handle != null && handle.lifecycle().refusal() == null;
     }
 }

@@ -45,9 +45,9 @@ final class FailureReporter implements Runnable {
         HostFailure failure = Objects.requireNonNull(failStop.failure());
         try {
             List<GroupHandle> open = groups.close();
-            NotDone rejection = failure.notDone();
+            NotDone refusal = failure.notDone();
             for (GroupHandle group : open) {
-                group.lifecycle().abort(failure.fault(), rejection);
+                group.lifecycle().abort(failure.fault(), refusal);
             }
             Throwables.log(LOG, Level.ERROR, "{}: {}", node, failure.fault(), failure.cause());
             for (GroupHandle group : open) {

@@ -47,7 +47,7 @@ final class GroupJoiner {
         if (cause == null
                 || String.valueOf(cause.getMessage()).endsWith(Reconfiguration.ALREADY_MEMBER)
                 || isFinished(group.view(), node)
-                || group.lifecycle().rejection() != null) {
+                || group.lifecycle().refusal() != null) {
             return;
         }
         if (!group.view().isPending()) {

@@ -340,7 +340,7 @@ public final class HostGroups {
         placement.release(group, new CompletableFuture<>());
     }
 
-    /** Rejects further opens and removals, and returns the open groups. */
+    /** Refuses further opens and removals, and returns the open groups. */
     synchronized List<GroupHandle> close() {
         closed = true;
         return List.copyOf(open.values());

@@ -126,7 +126,7 @@ final class NewGroups {
     private boolean advance(
             GroupHandle group, Waiting state, @Nullable List<NodeId> voters, long now) {
         long timeoutNanos = group.options().electionTimeout().toNanos();
-        if (group.lifecycle().rejection() != null) {
+        if (group.lifecycle().refusal() != null) {
             group.view().endPending();
             return true;
         }
@@ -180,7 +180,7 @@ final class NewGroups {
     /** Runs on the group's loop, and returns whether the replica was open to take the event. */
     static boolean step(GroupHandle group, Event event) {
         Replica replica = group.coreLoop().replicas().get(group.group().key());
-        if (replica == null || group.lifecycle().rejection() != null) {
+        if (replica == null || group.lifecycle().refusal() != null) {
             return false;
         }
         replica.step(event);

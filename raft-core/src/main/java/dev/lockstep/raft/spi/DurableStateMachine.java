@@ -34,7 +34,7 @@ import java.util.List;
  * <h2>Ownership</h2>
  *
  * <p>The store belongs to one replica. Never share it, copy it to another node, or restore it alone
- * from a backup. A store that does not match the log is rejected with the fault {@code
+ * from a backup. A store that does not match the log is refused with the fault {@code
  * STATE_MISMATCH}, or {@code LOG_REVERTED} if it is ahead of the log. The application closes the
  * store after {@code RaftGroup.stopped()} completes.
  */

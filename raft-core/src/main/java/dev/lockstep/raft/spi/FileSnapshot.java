@@ -26,7 +26,7 @@ import java.util.zip.CRC32C;
  * buffer.
  *
  * <p>The directory may be a symbolic link or a mount point. Symbolic links and special files inside
- * it are rejected, and empty directories are omitted. A top-level {@code lost+found} directory
+ * it are refused, and empty directories are omitted. A top-level {@code lost+found} directory
  * belongs to the file system and is neither included nor deleted.
  *
  * <p>The format has, for each file in name order: u8 1, the relative name with forward slashes, the

@@ -70,7 +70,7 @@ public record HostIdentity(
     /**
      * Returns the identity to store when an operator clears a fault of the whole directory. Its
      * boot is far after this one and any that the fault names, so peers accept the directory and
-     * reject its other copies.
+     * refuse its other copies.
      */
     public HostIdentity afterClearing(Fault fault) {
         long latest =
@@ -106,7 +106,7 @@ public record HostIdentity(
 
     /**
      * Checks this boot against one seen earlier. If they conflict, all messages from this boot must
-     * be rejected.
+     * be refused.
      *
      * @param seen a boot of the {@linkplain #isOfSameDirectory same directory}
      * @return {@code null} if this is the same boot or a successor; {@code LOG_REVERTED} if it is
@@ -167,7 +167,7 @@ public record HostIdentity(
                 && refusal.message().contains(connection());
     }
 
-    /** Part of the wire format: every version names the rejected boot in these words. */
+    /** Part of the wire format: every version names the refused boot in these words. */
     private String connection() {
         return "node " + node + " connected with boot " + boot + " of directory " + incarnation;
     }

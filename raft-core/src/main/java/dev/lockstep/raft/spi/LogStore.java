@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The host acknowledges votes and entries as soon as {@link #sync} returns, so synced writes
  * must survive a power loss. A {@link DiskFullException} is recoverable. After any other {@link
- * IOException} from a write or sync, the store must reject all further writes.
+ * IOException} from a write or sync, the store must refuse all further writes.
  */
 public interface LogStore extends AutoCloseable {
     /** Returns the host's identity in the current boot. */
@@ -77,7 +77,7 @@ public interface LogStore extends AutoCloseable {
     }
 
     /**
-     * Deletes a replica's entries, term, vote and snapshots, after which {@link #append} rejects
+     * Deletes a replica's entries, term, vote and snapshots, after which {@link #append} refuses
      * its writes, and then clears the group's {@link #recordedFault}. Does nothing if the group has
      * neither a replica nor a fault. Called on the log thread.
      *
@@ -97,7 +97,7 @@ public interface LogStore extends AutoCloseable {
      *
      * @throws DiskFullException if the whole write does not fit. {@link #written} reports the part
      *     that was accepted, and the caller may then append the rest or something else. A write
-     *     without entries is rejected only if the reserved space is also exhausted
+     *     without entries is refused only if the reserved space is also exhausted
      * @throws IllegalArgumentException if the write is inconsistent with the group's log; nothing
      *     was written, and the store remains usable
      * @throws IOException if the disk fails
@@ -186,7 +186,7 @@ public interface LogStore extends AutoCloseable {
 
     /**
      * Returns what {@link #append} has accepted for a replica, durable or not. Called on the log
-     * thread after a rejected append.
+     * thread after a refused append.
      */
     WrittenLog written(GroupId group);
 
@@ -207,7 +207,7 @@ public interface LogStore extends AutoCloseable {
     default void lookForRoom() throws IOException {}
 
     /**
-     * Returns whether the log has reached its size limit. The host then rejects new proposals until
+     * Returns whether the log has reached its size limit. The host then refuses new proposals until
      * groups are compacted, but the store must still accept appends. Called on the log thread. The
      * default returns {@code false}.
      */

@@ -19,7 +19,7 @@ public interface PeerBoots {
      * @param peer the identity from the peer's handshake
      * @param callback called exactly once, on any thread and possibly before this method returns;
      *     it must not block. It receives {@code null} once the boot is durably recorded. Otherwise
-     *     it receives the reason to reject the peer's messages: a fault from {@link
+     *     it receives the reason to refuse the peer's messages: a fault from {@link
      *     HostIdentity#conflictWith}, or {@code STORAGE_FAILED} if the boot could not be recorded
      */
     void meet(HostIdentity peer, Consumer<@Nullable Fault> callback);

@@ -29,12 +29,12 @@ public interface RaftListener {
      * here, not in {@link #roleChanged}.
      *
      * <p>A deposed leader's proposals are forwarded to its successor and applied. If a command is
-     * valid in this term only, include the term in it and have {@link StateMachine#apply} reject it
+     * valid in this term only, include the term in it and have {@link StateMachine#apply} refuse it
      * when {@code command.position().term()} differs.
      *
      * @param term a fencing token, unique to this leadership and higher than all earlier ones. This
      *     host may already have been deposed without knowing it, so pass the term to external
-     *     resources and have them reject a lower term than they have seen
+     *     resources and have them refuse a lower term than they have seen
      */
     default void leadershipTaken(GroupId group, long term) {}
 

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An exception from {@link #apply} halts the replica, because skipping the command would make
  * replicas diverge. If the command itself is the cause, every replica halts, and halts again after
- * each restart until the code is fixed. <b>Reject invalid commands in the response or in {@link
+ * each restart until the code is fixed. <b>Refuse invalid commands in the response or in {@link
  * #validateProposal}, never by throwing from {@code apply}.</b>
  */
 public interface StateMachine {

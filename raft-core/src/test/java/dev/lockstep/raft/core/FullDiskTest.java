@@ -32,7 +32,7 @@ class FullDiskTest {
     /** Reports that the disk holds entries of term 4 up to the index and rejected the rest. */
     private static Event rejectedAfter(long index) {
         List<LogPosition> terms = index == 0 ? List.of() : List.of(at(4, 1));
-        return new Event.WriteRejected(
+        return new Event.WriteRefused(
                 new WrittenLog(new HardState(4, null), LogPosition.ZERO, terms, index));
     }
 
@@ -146,7 +146,7 @@ class FullDiskTest {
         leader.propose(1);
         leader.refuseUnsynced();
         leader.event(
-                new Event.WriteRejected(
+                new Event.WriteRefused(
                         new WrittenLog(
                                 leader.core.hardState(),
                                 LogPosition.ZERO,
@@ -213,7 +213,7 @@ class FullDiskTest {
         follower.refuseUnsynced();
         follower.effects();
         follower.event(
-                new Event.WriteRejected(
+                new Event.WriteRefused(
                         new WrittenLog(
                                 new HardState(4, null), LogPosition.ZERO, List.of(at(3, 1)), 3)));
         Effect.Persist cut = follower.effects(Effect.Persist.class).get(0);

@@ -69,7 +69,7 @@ final class ScalarShape<T> extends Shape {
                 Zones::parseTime,
                 Zones::format,
                 ZonedDateTime::compareTo);
-        // YearMonth.parse rejects what toString returns for a year after 9999.
+        // YearMonth.parse refuses what toString returns for a year after 9999.
         add(
                 YearMonth.class,
                 Syntax.STRING,

@@ -149,7 +149,7 @@ final class EnvironmentSettings {
                 || (temporary && DEPLOYMENT_KEY.matcher(fold(name)).matches());
     }
 
-    /** The loader rejects 64MB as ambiguous, but Spring defines it as 64 MiB. */
+    /** The loader refuses 64MB as ambiguous, but Spring defines it as 64 MiB. */
     private static String convert(String key, String text) {
         return fold(key).contains("bytes") ? DATA_SIZE.matcher(text).replaceFirst("$1iB") : text;
     }

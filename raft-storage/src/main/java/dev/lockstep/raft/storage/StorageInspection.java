@@ -103,7 +103,7 @@ public final class StorageInspection {
      * durable on return.
      *
      * <p>If the whole directory has a fault, its boot number is raised far beyond any that peers
-     * have seen. They then accept this directory, and reject its other copies.
+     * have seen. They then accept this directory, and refuse its other copies.
      *
      * @param group the group whose faults to clear, or null for all faults
      */

@@ -27,7 +27,7 @@ import java.util.Map;
  * @param maxDriftPpm the maximum drift of a monotonic clock, in parts per million
  * @param lendsLoop whether the transport shares its event loop with the host, as in production
  * @param namesKeptInOrder whether directory changes become durable in order, as with a journal
- * @param copyOnWrite whether a full disk also rejects overwrites
+ * @param copyOnWrite whether a full disk also refuses overwrites
  * @param wireCodec whether each message passes through the production codec
  * @param upgrades whether a restarting host may switch between the current wire format and a
  *     simulated later one

@@ -103,7 +103,7 @@ record HostFlag(String name, String key, String label, String description) {
                 .build();
     }
 
-    /** Converts the forms that the server accepts but the loader would reject as ambiguous. */
+    /** Converts the forms that the server accepts but the loader would refuse as ambiguous. */
     String convert(String value) {
         return switch (label) {
             case "TIME" -> value.matches("[+-]?\\d+") ? value + "ms" : value;

@@ -55,7 +55,7 @@ public final class KvNode implements AutoCloseable {
      * @param redis the address for Redis clients; port 0 selects a free port
      * @param http the address of the admin endpoint, or null to disable HTTP and metrics
      * @param tls the TLS settings between nodes, or null for plaintext on a trusted network
-     * @param listedPeersOnly whether to reject nodes that are not in {@code peers}; adding a node
+     * @param listedPeersOnly whether to refuse nodes that are not in {@code peers}; adding a node
      *     then requires restarting the others
      * @param options the group's options; see {@link KvNode#options(Duration)}
      */

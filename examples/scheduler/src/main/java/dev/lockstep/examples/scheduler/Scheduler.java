@@ -24,7 +24,7 @@ public class Scheduler {
 
     @Scheduled(fixedDelay = 1000)
     void report() {
-        // Send the token with each write, so that the database can reject a deposed instance.
+        // Send the token with each write, so that the database can refuse a deposed instance.
         candidate.token().ifPresent(token -> LOG.info("Running the job with token {}", token));
     }
 

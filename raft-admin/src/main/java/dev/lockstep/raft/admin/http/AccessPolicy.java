@@ -61,7 +61,7 @@ public final class AccessPolicy {
             return null;
         }
         String host = headers.get("host", "");
-        // With TLS, the browser itself rejects a rebound name.
+        // With TLS, the browser itself refuses a rebound name.
         if (!tls && !identified && !isOwnName(host)) {
             return Response.refusal(
                     403,

@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * Accepts HTTP connections on one event loop.
  *
  * <p>At the connection limit, the oldest connection without credentials is closed to admit the new
- * one. An orchestrator would treat a rejected probe as a dead node, and a normal request finishes
+ * one. An orchestrator would treat a refused probe as a dead node, and a normal request finishes
  * long before it becomes the oldest.
  */
 public final class HttpServer implements AutoCloseable {

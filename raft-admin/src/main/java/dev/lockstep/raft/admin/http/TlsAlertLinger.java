@@ -12,7 +12,7 @@ import javax.net.ssl.SSLHandshakeException;
 
 /**
  * Delays the close after a failed TLS handshake, so that the client reads the alert. With TLS 1.3,
- * a client sends its request before it learns that its certificate was rejected, and an immediate
+ * a client sends its request before it learns that its certificate was refused, and an immediate
  * close would give it only a broken pipe. Belongs between the socket and the TLS handler.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // nothing remains to be done if a close fails

@@ -287,7 +287,7 @@ public final class AdminApi implements AutoCloseable {
                         });
     }
 
-    /** Rejects unknown fields: ignoring a misspelled one would make a different change. */
+    /** Refuses unknown fields: ignoring a misspelled one would make a different change. */
     private static <T extends Record> T parse(String json, Class<T> type) {
         List<String> fields =
                 Stream.of(type.getRecordComponents()).map(RecordComponent::getName).toList();

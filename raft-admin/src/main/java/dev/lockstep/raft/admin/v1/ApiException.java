@@ -33,7 +33,7 @@ final class ApiException extends RuntimeException {
         return notDone(400, "BAD_REQUEST", message, null);
     }
 
-    /** Runs a parser or constructor, whose rejection of its input is the client's error. */
+    /** Runs a parser or constructor, whose refusal of its input is the client's error. */
     static <T> T validated(Supplier<T> parser) {
         try {
             return parser.get();

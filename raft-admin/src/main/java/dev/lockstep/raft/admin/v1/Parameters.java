@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
-/** Parses the parameters of requests, and rejects invalid ones with status 400. */
+/** Parses the parameters of requests, and refuses invalid ones with status 400. */
 final class Parameters {
     private static final int DEFAULT_LIMIT = 100;
     private static final int MAX_LIMIT = 1000;

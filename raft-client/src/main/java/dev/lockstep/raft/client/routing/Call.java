@@ -120,18 +120,18 @@ final class Call {
     }
 
     /** Returns whether the call certainly has had no effect so far. */
-    boolean canBeRejected() {
+    boolean canBeRefused() {
         return !mayHaveRun || isReadOnly();
     }
 
     /**
-     * Returns whether the caller gets a host's rejection, as it would on a member. A retry before
-     * the host's hint would add to the overload. Shorter hints come from limits on the calls in
-     * flight, which the next responses free.
+     * Returns whether the caller gets a host's refusal, as it would on a member. A retry before the
+     * host's hint would add to the overload. Shorter hints come from limits on the calls in flight,
+     * which the next responses free.
      */
-    boolean isRejectedForLong() {
+    boolean isRefusedForLong() {
         return isWindowed()
-                && canBeRejected()
+                && canBeRefused()
                 && lastFailure instanceof Overloaded overloaded
                 && overloaded.retryAfter().toNanos() > MAX_BACKOFF_NANOS;
     }
@@ -149,9 +149,9 @@ final class Call {
     }
 
     /**
-     * Returns whether a command that a host has rejected as overloaded should fail instead of being
+     * Returns whether a command that a host has refused as overloaded should fail instead of being
      * sent again. An attempt in the last quarter of the timeout is likely to be in flight at the
-     * deadline, which would turn a definite rejection into an unknown outcome.
+     * deadline, which would turn a definite refusal into an unknown outcome.
      */
     boolean isTooLateToRetry(Duration timeout, LongSupplier nanoTime) {
         return lastFailure instanceof Overloaded

@@ -5,14 +5,14 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when the first of a group's waiting commands, or of its reads, is sent or rejected.
+ * Decides when the first of a group's waiting commands, or of its reads, is sent or refused.
  *
  * <p>A host admits a call by its own timeout, counted from the call's arrival. It knows neither the
  * client's timeout nor how long the call has waited here. A call is therefore sent only if the
  * calls in flight are expected to take at most half of its remaining time. Otherwise it stays here,
  * where it can still fail with a definite outcome.
  *
- * <p>The expectation only holds calls back. A call is rejected for the time that it has actually
+ * <p>The expectation only holds calls back. A call is refused for the time that it has actually
  * waited, so a wrong expectation costs a round trip and the next response corrects it. Confined to
  * the event loop.
  */
@@ -49,8 +49,8 @@ final class CallWindow {
     private int depth;
 
     private boolean overloaded;
-    private long rejectedNanos;
-    private @Nullable Overloaded rejection;
+    private long refusedNanos;
+    private @Nullable Overloaded refusal;
 
     CallWindow(Duration timeout) {
         timeoutNanos = timeout.toNanos();
@@ -67,7 +67,7 @@ final class CallWindow {
         if (inFlight >= Math.min(MAX_CALLS, Math.max(FIRST_CALLS, GROWTH * depth))) {
             return false;
         }
-        if (latencyNanos == UNKNOWN || !call.canBeRejected()) {
+        if (latencyNanos == UNKNOWN || !call.canBeRefused()) {
             return true;
         }
         // The smaller share keeps the host's queue short enough for other clients to send.
@@ -82,9 +82,9 @@ final class CallWindow {
      * @param held whether the calls in flight keep it from being sent
      */
     boolean hasWaitedTooLong(Call call, boolean held, long nowNanos) {
-        overloaded &= nowNanos - rejectedNanos < shortWaitNanos;
+        overloaded &= nowNanos - refusedNanos < shortWaitNanos;
         long waitedNanos = nowNanos - call.startNanos;
-        if (!call.canBeRejected() || waitedNanos <= shortWaitNanos) {
+        if (!call.canBeRefused() || waitedNanos <= shortWaitNanos) {
             return false;
         }
         // The host's queue may hold the calls of others, which holding ours back does not shorten.
@@ -94,21 +94,21 @@ final class CallWindow {
                         && waitedNanos + queueNanos > burstWaitNanos);
     }
 
-    /** Shortens the wait until rejections, by this client or the host, have stopped. */
-    void rejected(long nowNanos) {
+    /** Shortens the wait until refusals, by this client or the host, have stopped. */
+    void refused(long nowNanos) {
         overloaded = true;
-        rejectedNanos = nowNanos;
+        refusedNanos = nowNanos;
     }
 
     /** Returns the failure of a call that has waited too long. It is shared, to keep this cheap. */
-    Overloaded rejection(String group) {
-        if (rejection == null) {
-            rejection = newRejection(group);
+    Overloaded refusal(String group) {
+        if (refusal == null) {
+            refusal = newRefusal(group);
         }
-        return rejection;
+        return refusal;
     }
 
-    private Overloaded newRejection(String group) {
+    private Overloaded newRefusal(String group) {
         Duration retryAfter =
                 Duration.ofNanos(
                         Math.max(shortWaitNanos, Math.min(costNanos * inFlight, timeoutNanos)) / 2);
@@ -134,7 +134,7 @@ final class CallWindow {
         latencyNanos = Math.min(latencyNanos, responseNanos);
         costNanos = (responseNanos - latencyNanos) / call.depth;
         depth = call.depth;
-        rejection = null;
+        refusal = null;
     }
 
     void attemptEnded() {

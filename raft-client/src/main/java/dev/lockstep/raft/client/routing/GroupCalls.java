@@ -142,13 +142,13 @@ final class GroupCalls implements Router.Listener {
         }
         boolean advanced = true;
         while (advanced) {
-            advanced = sendOrReject(proposals.first(), target);
-            advanced |= sendOrReject(waiting.isEmpty() ? null : waiting.iterator().next(), target);
+            advanced = sendOrRefuse(proposals.first(), target);
+            advanced |= sendOrRefuse(waiting.isEmpty() ? null : waiting.iterator().next(), target);
         }
     }
 
     /** Returns whether the first call of a queue has left it. */
-    private boolean sendOrReject(@Nullable Call call, Connection target) {
+    private boolean sendOrRefuse(@Nullable Call call, Connection target) {
         if (call == null) {
             return false;
         }
@@ -157,12 +157,10 @@ final class GroupCalls implements Router.Listener {
         boolean held =
                 !target.isWritable() || inFlightBytes >= WINDOW_BYTES || !window.fits(call, now);
         if (window.hasWaitedTooLong(call, held, now)) {
-            window.rejected(now);
+            window.refused(now);
             fail(
                     call,
-                    call.lastFailure instanceof Overloaded byHost
-                            ? byHost
-                            : window.rejection(group));
+                    call.lastFailure instanceof Overloaded byHost ? byHost : window.refusal(group));
             return true;
         }
         if (held || !(call.isProposal() ? proposals.next(target) != null : waiting.remove(call))) {
@@ -292,8 +290,8 @@ final class GroupCalls implements Router.Listener {
         }
         if (!retry) {
             fail(call, cause);
-        } else if (call.isRejectedForLong()) {
-            windowOf(call).rejected(System.nanoTime());
+        } else if (call.isRefusedForLong()) {
+            windowOf(call).refused(System.nanoTime());
             if (call.isOrdered()) {
                 proposals.endEpoch(0);
             }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks which history of a group this client uses, and keeps calls of one history out of another.
  *
- * <p>The client tells each connection which history it expects, and the host rejects requests while
+ * <p>The client tells each connection which history it expects, and the host refuses requests while
  * it has another. The client expects a new history only after it has failed the calls that belong
  * to the former, so not even the first of them is run. Confined to the event loop, except for the
  * IDs.

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Keeps the proposals that succeed in the order in which they were made.
  *
  * <p>A host preserves the order within one connection. Therefore nothing is sent on another
- * connection, and nothing is sent again, until every proposal in flight has ended. A rejected
+ * connection, and nothing is sent again, until every proposal in flight has ended. A refused
  * proposal is not retried if a later one may have taken effect meanwhile.
  *
  * <p>A session command is also resent after an unknown outcome. That is in order because each
@@ -59,8 +59,8 @@ final class ProposalOrder {
     }
 
     /**
-     * Pauses until the proposals in flight have ended. Any rejection needs this: the host rejects
-     * the rest of the epoch, and the leader returns whatever follows a rejected session command.
+     * Pauses until the proposals in flight have ended. Any refusal needs this: the host refuses the
+     * rest of the epoch, and the leader returns whatever follows a refused session command.
      */
     void endEpoch(long backoffNanos) {
         if (!retrying) {

@@ -32,7 +32,7 @@ final class RemoteSession implements RaftSession {
     private final ResultRelease release = new ResultRelease();
     private long lastSequence;
     private long keptAliveNanos = System.nanoTime();
-    private @Nullable NotDone rejection;
+    private @Nullable NotDone refusal;
     private boolean ended;
 
     RemoteSession(String group, Response.Session opened, ClientRuntime client, boolean direct) {
@@ -51,8 +51,8 @@ final class RemoteSession implements RaftSession {
     @Override
     public synchronized CompletableFuture<Payload> propose(Payload command) {
         Objects.requireNonNull(command, "command");
-        if (rejection != null) {
-            return CompletableFuture.failedFuture(rejection);
+        if (refusal != null) {
+            return CompletableFuture.failedFuture(refusal);
         }
         if (lastSequence + 1 - lowestUnanswered() >= opened.maxAnswers()) {
             return CompletableFuture.failedFuture(
@@ -92,12 +92,12 @@ final class RemoteSession implements RaftSession {
     }
 
     private synchronized void observe(Response response) {
-        if (rejection == null
+        if (refusal == null
                 && response instanceof Response.Failure failure
                 && (failure.cause() instanceof SessionExpired
                         || (failure.cause() instanceof NotDone notDone
                                 && notDone.reason() == NotDone.Reason.SESSION_EXPIRED))) {
-            rejection =
+            refusal =
                     new NotDone(
                             NotDone.Reason.SESSION_EXPIRED,
                             "the session has expired; nothing was done. Open another one");
@@ -129,15 +129,14 @@ final class RemoteSession implements RaftSession {
 
     @Override
     public synchronized void close() {
-        if (rejection == null) {
-            rejection =
-                    new NotDone(NotDone.Reason.CLOSED, "the session is closed; nothing was done");
+        if (refusal == null) {
+            refusal = new NotDone(NotDone.Reason.CLOSED, "the session is closed; nothing was done");
         }
         endIfDrained();
     }
 
     private void endIfDrained() {
-        if (rejection != null && unanswered.isEmpty() && !ended) {
+        if (refusal != null && unanswered.isEmpty() && !ended) {
             ended = true;
             client.loop()
                     .execute(

@@ -143,7 +143,7 @@ public sealed interface Request extends Body {
         }
     }
 
-    /** A plain proposal. Once a host rejects one as retryable, it rejects the rest of the epoch. */
+    /** A plain proposal. Once a host refuses one as retryable, it refuses the rest of the epoch. */
     record Propose(
             String group, long epoch, Payload command, long stream, long position, long after)
             implements Proposal {
@@ -159,8 +159,8 @@ public sealed interface Request extends Body {
 
         /**
          * Returns a command that has no order and passes the queues. Each attempt needs its own
-         * negative epoch, or a host of an earlier version would reject all after the first that it
-         * rejects.
+         * negative epoch, or a host of an earlier version would refuse all after the first that it
+         * refuses.
          */
         public static Propose urgent(String group, long epoch, Payload command) {
             return new Propose(group, epoch, command, ForwardProposal.URGENT_STREAM, 0, 0);
@@ -311,7 +311,7 @@ public sealed interface Request extends Body {
         }
     }
 
-    /** Waits for published events. With {@code needsLeader}, a leaderless replica rejects it. */
+    /** Waits for published events. With {@code needsLeader}, a leaderless replica refuses it. */
     record NextEvents(String group, String prefix, long afterIndex, boolean needsLeader)
             implements ToGroup {
         static final int TYPE = 11;

@@ -35,11 +35,11 @@ class CallTest {
 
     @Test
     void onlyARejectionWithALongHintIsPassedOn() {
-        assertThat(command.isRejectedForLong()).isFalse();
+        assertThat(command.isRefusedForLong()).isFalse();
         command.lastFailure = LONG;
-        assertThat(command.isRejectedForLong()).isTrue();
+        assertThat(command.isRefusedForLong()).isTrue();
         command.mayHaveRun = true;
-        assertThat(command.isRejectedForLong()).isFalse();
+        assertThat(command.isRefusedForLong()).isFalse();
     }
 
     @Test
@@ -47,7 +47,7 @@ class CallTest {
         Call keepAlive = overloaded(new Request.KeepAlive("g", new SessionId(1, 1), 1));
         keepAlive.lastFailure = LONG;
         assertThat(keepAlive.isWindowed()).isFalse();
-        assertThat(keepAlive.isRejectedForLong()).isFalse();
+        assertThat(keepAlive.isRefusedForLong()).isFalse();
     }
 
     @Test

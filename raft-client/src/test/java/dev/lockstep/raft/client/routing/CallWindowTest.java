@@ -60,7 +60,7 @@ class CallWindowTest {
             while (!waiting.isEmpty()) {
                 boolean held = !window.fits(waiting.element(), now);
                 if (window.hasWaitedTooLong(waiting.element(), held, now)) {
-                    window.rejected(now);
+                    window.refused(now);
                     rejected++;
                 } else if (held) {
                     return;

@@ -406,7 +406,7 @@ public final class Connection {
         return () -> {};
     }
 
-    /** Rejects new calls and fails pending ones. Must be called on the loop. */
+    /** Refuses new calls and fails pending ones. Must be called on the loop. */
     public void close() {
         List<Runnable> actions;
         synchronized (closers) {

@@ -26,15 +26,15 @@ import org.jspecify.annotations.Nullable;
  * Sends writes in order in a session, which it opens on first use and after an expiry. Confined to
  * the loop.
  *
- * <p>The session keeps the order of the writes in flight. After a rejection nothing is sent until
- * all of those have ended. The rejected writes are then sent again in order, except any that a
- * later success of the same thread has overtaken.
+ * <p>The session keeps the order of the writes in flight. After a refusal nothing is sent until all
+ * of those have ended. The refused writes are then sent again in order, except any that a later
+ * success of the same thread has overtaken.
  *
  * <p>A write ends with the group's timeout. Only an asynchronous one may wait longer, for as long
  * as the queue keeps moving.
  */
 final class SessionChannel {
-    /** Well below a leader's default limits, so that a burst waits here and is not rejected. */
+    /** Well below a leader's default limits, so that a burst waits here and is not refused. */
     private static final long WINDOW_BYTES = 8 << 20;
 
     /** A shorter queue accepts writes however slowly it moves, as during an outage. */

@@ -12,7 +12,7 @@ public sealed interface Condition permits Compare, Condition.Held {
      * @param orReadLock whether a read lock satisfies the condition
      */
     record Held(String name, long token, boolean orReadLock) implements Condition {
-        /** Rejects a null name. */
+        /** Refuses a null name. */
         public Held {
             Objects.requireNonNull(name, "name");
         }

@@ -32,7 +32,7 @@ public sealed interface Mutation permits Write, Mutation.ExpiringPut, Mutation.D
      *     the first in order
      */
     record DeletePrefix(String prefix, int limit) implements Mutation {
-        /** Rejects a negative limit. */
+        /** Refuses a negative limit. */
         public DeletePrefix {
             Objects.requireNonNull(prefix, "prefix");
             if (limit < 0) {

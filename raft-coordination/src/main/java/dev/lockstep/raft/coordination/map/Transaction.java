@@ -27,7 +27,7 @@ public record Transaction(
         List<Mutation> alsoOnFailure) {
     private static final Transaction EMPTY = new Transaction(List.of(), List.of(), List.of());
 
-    /** Copies the lists, and rejects a branch that writes a key twice. */
+    /** Copies the lists, and refuses a branch that writes a key twice. */
     public Transaction {
         conditions = List.copyOf(conditions);
         onSuccess = List.copyOf(onSuccess);

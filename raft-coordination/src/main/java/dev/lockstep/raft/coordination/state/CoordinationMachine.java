@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class CoordinationMachine implements PublishingStateMachine, KeepAliveMachine {
     private static final int SNAPSHOT_VERSION = 1;
 
-    /** Adds the quota. Used only while there is one, because older versions reject it. */
+    /** Adds the quota. Used only while there is one, because older versions refuse it. */
     private static final int SNAPSHOT_VERSION_WITH_QUOTA = 2;
 
     /** Adds a section for each structure. Used once a command of feature level 2 was applied. */

@@ -101,7 +101,7 @@ public final class VoteHandler {
 
     /**
      * Returns whether the candidate's log is at least as up to date as this one (§3.6.1). Entries
-     * that a full disk rejected are ignored, as after a restart. Otherwise two such replicas could
+     * that a full disk refused are ignored, as after a restart. Otherwise two such replicas could
      * refuse each other while the third is down.
      */
     private boolean isUpToDate(LogPosition last) {

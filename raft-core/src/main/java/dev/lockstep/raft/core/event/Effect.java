@@ -53,8 +53,8 @@ public sealed interface Effect {
 
     /**
      * Persists changes in the order of the components, after all earlier persists. Many may be in
-     * flight. The response is {@link Event.Persisted}, or one {@link Event.WriteRejected} for all
-     * in flight if the disk is full; later persists then have no entries or copies until there is
+     * flight. The response is {@link Event.Persisted}, or one {@link Event.WriteRefused} for all in
+     * flight if the disk is full; later persists then have no entries or copies until there is
      * space.
      *
      * @param founding the bootstrap record, or null if unchanged

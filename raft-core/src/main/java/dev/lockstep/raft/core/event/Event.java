@@ -40,7 +40,7 @@ public sealed interface Event {
     record Received(ReplicaId from, Message message) implements Event {}
 
     /**
-     * The transport rejected an append because the host is disconnected or its queue is full. The
+     * The transport refused an append because the host is disconnected or its queue is full. The
      * follower will reject the appends sent after it.
      */
     record Unsent(ReplicaId to, AppendEntries append) implements Event {}
@@ -163,12 +163,12 @@ public sealed interface Event {
     record SpaceChanged(LogRoom space) implements Event {}
 
     /**
-     * Storage rejected a persist, and all emitted since, because the disk is full. Earlier persists
+     * Storage refused a persist, and all emitted since, because the disk is full. Earlier persists
      * remain durable.
      *
      * @param log the part of this replica's log that storage accepted
      */
-    record WriteRejected(WrittenLog log) implements Event {}
+    record WriteRefused(WrittenLog log) implements Event {}
 
     /** The disk or state machine failed permanently. */
     record Failed(Fault fault) implements Event {}

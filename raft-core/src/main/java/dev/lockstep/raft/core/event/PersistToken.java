@@ -9,7 +9,7 @@ import dev.lockstep.raft.model.LogPosition;
  * token blocks nothing.
  *
  * @param term the term in which it was issued
- * @param last the end of the log at that time, excluding entries that a full disk rejected
+ * @param last the end of the log at that time, excluding entries that a full disk refused
  * @param longestPromiseNanos the value in the hard state at that time; valid in any term
  * @param copies the sequence number of the last submitted replacement for a corrupt entry
  */

@@ -114,7 +114,7 @@ public final class CorruptEntries {
         return lastSubmitted;
     }
 
-    /** Marks the entries as missing again after storage rejected their copies. */
+    /** Marks the entries as missing again after storage refused their copies. */
     public void copiesRefused() {
         if (!exist()) {
             return;

@@ -57,7 +57,7 @@ public final class DurabilityTracker {
     }
 
     /**
-     * Returns whether storage rejected a write, so that entries are withheld until there is space.
+     * Returns whether storage refused a write, so that entries are withheld until there is space.
      */
     boolean withholdsEntries() {
         return withholdsEntries;

@@ -400,7 +400,7 @@ public final class LogView {
     }
 
     /**
-     * After storage rejected a write, resubmits everything after the last position that both logs
+     * After storage refused a write, resubmits everything after the last position that both logs
      * contain. By the Log Matching Property they are equal up to there.
      */
     public void resumeAfter(WrittenLog disk) {

@@ -52,7 +52,7 @@ public final class Progress {
     private boolean probeSent;
 
     /**
-     * Whether sending is paused until {@link #tryAgain} because the transport rejected a message.
+     * Whether sending is paused until {@link #tryAgain} because the transport refused a message.
      */
     private boolean paused;
 
@@ -368,7 +368,7 @@ public final class Progress {
     }
 
     /**
-     * Records that the transport rejected the append starting at this index. It and all later
+     * Records that the transport refused the append starting at this index. It and all later
      * appends leave the window and are sent again after {@link #tryAgain}.
      */
     public void unsent(long from) {

@@ -161,7 +161,7 @@ public abstract sealed class RoleState
 
     public void onConnected(NodeId peer) {}
 
-    /** Called when the transport rejected an append, possibly of an earlier term. */
+    /** Called when the transport refused an append, possibly of an earlier term. */
     public void onUnsent(ReplicaId to, AppendEntries append) {}
 
     public void onResign() {}

@@ -82,9 +82,7 @@ public final class Outbox {
         effects.add(0, new Effect.Send(to, message, false)); // a Halt effect must be last
     }
 
-    /**
-     * Drops the messages that wait for a write that storage rejected. Raft tolerates their loss.
-     */
+    /** Drops the messages that wait for a write that storage refused. Raft tolerates their loss. */
     public void dropDurableSends() {
         effects.removeIf(effect -> effect instanceof Effect.Send send && send.afterPersist());
     }

@@ -376,8 +376,8 @@ public final class AdminCoordinator {
     }
 
     /**
-     * Retries a transient rejection until the deadline, and fails the change otherwise. A rejection
-     * is transient if, for example, another change is in progress or a joining node has only just
+     * Retries a transient refusal until the deadline, and fails the change otherwise. A refusal is
+     * transient if, for example, another change is in progress or a joining node has only just
      * started.
      */
     public void changeRefused(Effect.ChangeRefused effect) {

@@ -186,7 +186,7 @@ final class PendingChanges {
         }
     }
 
-    /** Fails a change that was rejected permanently. */
+    /** Fails a change that was refused permanently. */
     void refused(long id, String reason) {
         Pending pending = waiting.get(id);
         if (pending != null) {

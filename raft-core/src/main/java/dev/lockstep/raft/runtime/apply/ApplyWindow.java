@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /**
  * Limits the entries that a leader has appended and not yet applied. An appended command can no
- * longer be rejected, so the log should hold just enough to keep the state machine busy.
+ * longer be refused, so the log should hold just enough to keep the state machine busy.
  *
  * <p>The window is measured in rounds. A round ends when the entries that were in the log at its
  * start are applied. Like a congestion window, it starts small, grows only while it is used, and

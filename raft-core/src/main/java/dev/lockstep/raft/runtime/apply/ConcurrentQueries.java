@@ -22,8 +22,8 @@ import org.slf4j.Logger;
  *
  * <p>A captured state may be large, so a read that exceeds the group's share of threads waits
  * without one and is prepared again. That is safe at every read level, because it then sees a newer
- * state. Reads are not retained here: the bytes of expired ones must not cause writes to be
- * rejected while queries are stuck.
+ * state. Reads are not retained here: the bytes of expired ones must not cause writes to be refused
+ * while queries are stuck.
  */
 final class ConcurrentQueries {
     private static final Logger LOG = Loggers.of(ConcurrentQueries.class);
@@ -91,7 +91,7 @@ final class ConcurrentQueries {
         running++;
     }
 
-    /** Holds a read until a thread is free, or rejects it. */
+    /** Holds a read until a thread is free, or refuses it. */
     void enqueue(PendingRead<?> read) {
         while (!waiting.isEmpty() && waiting.getFirst().isDone()) {
             waiting.removeFirst();
@@ -100,7 +100,7 @@ final class ConcurrentQueries {
         long waitNanos = waitNanos(now);
         if (waiting.size() == MAX_WAITING
                 || CostEstimate.withMargin(waitNanos) > read.deadlineNanos - now) {
-            read.fail(rejection(read, now));
+            read.fail(refusal(read, now));
         } else {
             waiting.addLast(read);
         }
@@ -110,7 +110,7 @@ final class ConcurrentQueries {
         return (waiting.size() / threads.limit() + 1L) * cost.nanos(nowNanos);
     }
 
-    private Overloaded rejection(PendingRead<?> read, long nowNanos) {
+    private Overloaded refusal(PendingRead<?> read, long nowNanos) {
         long waitNanos = waitNanos(nowNanos);
         return QueryBacklog.overloaded(read, waitNanos == 0 ? Long.MAX_VALUE : waitNanos);
     }
@@ -173,7 +173,7 @@ final class ConcurrentQueries {
             long now = clock.nanoTime();
             long costNanos = cost.nanos(now);
             if (CostEstimate.withMargin(costNanos) > read.deadlineNanos - now) {
-                read.fail(rejection(read, now));
+                read.fail(refusal(read, now));
             } else {
                 prepareAgain.accept(read);
             }

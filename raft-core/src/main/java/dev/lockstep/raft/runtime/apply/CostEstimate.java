@@ -1,10 +1,9 @@
 package dev.lockstep.raft.runtime.apply;
 
 /**
- * Estimates the time that one call to a state machine takes. Requests are rejected on this
- * estimate, so it errs low: it is at most the lowest mean of three consecutive samples, which a
- * pause or a single slow call cannot raise. One thread at a time updates it; any thread may read
- * it.
+ * Estimates the time that one call to a state machine takes. Requests are refused on this estimate,
+ * so it errs low: it is at most the lowest mean of three consecutive samples, which a pause or a
+ * single slow call cannot raise. One thread at a time updates it; any thread may read it.
  */
 final class CostEstimate {
     private static final int SAMPLES = 3;

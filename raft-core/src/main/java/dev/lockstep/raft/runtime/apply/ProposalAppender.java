@@ -9,7 +9,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.request.AppendedProposals;
 import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.request.Proposals;
-import dev.lockstep.raft.runtime.request.Rejections;
+import dev.lockstep.raft.runtime.request.RefusalCauses;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.spi.ResultAccount;
 import java.util.List;
@@ -26,7 +26,7 @@ final class ProposalAppender {
     private final ProposalMemory memory;
     private final Proposals local;
     private final AppendedProposals appended;
-    private final Rejections rejections;
+    private final RefusalCauses refusals;
 
     /** Null until this replica has led. */
     private @Nullable AppendedStreams streams;
@@ -36,12 +36,12 @@ final class ProposalAppender {
             ProposalMemory memory,
             Proposals local,
             AppendedProposals appended,
-            Rejections rejections) {
+            RefusalCauses refusals) {
         this.core = core;
         this.memory = memory;
         this.local = local;
         this.appended = appended;
-        this.rejections = rejections;
+        this.refusals = refusals;
     }
 
     /** Takes a waiting proposal. The core must be one that {@link RaftCore#appendsProposals}. */
@@ -50,9 +50,9 @@ final class ProposalAppender {
         if (stream.appended < proposal.after()) {
             local.tooEarly(proposal, nowNanos);
         } else if (isOvertaken(proposal.kind, proposal.position(), stream)) {
-            local.finish(proposal, Rejections.overtaken());
+            local.finish(proposal, RefusalCauses.overtaken());
         } else if (!memory.mayAppend(proposal.kind, proposal.payload())) {
-            local.rejectOrPostpone(proposal, rejections.outOfLogMemory(), nowNanos);
+            local.refuseOrPostpone(proposal, refusals.outOfLogMemory(), nowNanos);
         } else {
             long index = core.lastIndex() + 1;
             Refusal refusal = core.propose(proposal.kind, proposal.payload(), proposal.isUrgent());
@@ -60,7 +60,7 @@ final class ProposalAppender {
                 stream.appended = Math.max(stream.appended, proposal.position());
                 appended.add(proposal, core.term(), index);
             } else {
-                local.rejectOrPostpone(proposal, explain(refusal), nowNanos);
+                local.refuseOrPostpone(proposal, explain(refusal), nowNanos);
             }
         }
     }
@@ -84,11 +84,11 @@ final class ProposalAppender {
             reply.tooEarly(stream.appended);
             retries.forEach(retry -> retry.tooEarly(stream.appended));
         } else if (isOvertaken(message.kind(), message.position(), stream)) {
-            reply.notDone(Rejections.overtaken());
+            reply.notDone(RefusalCauses.overtaken());
         } else if (!memory.mayAppend(message.kind(), message.payload())) {
-            reject(reply, retries, rejections.outOfLogMemory());
+            refuse(reply, retries, refusals.outOfLogMemory());
         } else if (!memory.hasSpaceForResult(reply, message.kind(), message.payload())) {
-            reject(reply, retries, ResultAccount.refusal());
+            refuse(reply, retries, ResultAccount.refusal());
         } else {
             long index = core.lastIndex() + 1;
             Refusal refusal = core.propose(from, message);
@@ -98,21 +98,21 @@ final class ProposalAppender {
             } else if (refusal == Refusal.NO_LEADER) {
                 reply.notLeader();
             } else {
-                reject(reply, retries, explain(refusal));
+                refuse(reply, retries, explain(refusal));
             }
         }
     }
 
-    static void reject(ReplyCompletion reply, List<ReplyCompletion> retries, NotDone cause) {
+    static void refuse(ReplyCompletion reply, List<ReplyCompletion> retries, NotDone cause) {
         reply.notDone(cause);
         retries.forEach(retry -> retry.notDone(cause));
     }
 
     private NotDone explain(Refusal refusal) {
         if (refusal == Refusal.DISK_FULL) {
-            return Rejections.diskFull();
+            return RefusalCauses.diskFull();
         }
-        return core.isLogShareUsed() ? rejections.outOfLogShare() : rejections.overloaded();
+        return core.isLogShareUsed() ? refusals.outOfLogShare() : refusals.overloaded();
     }
 
     /** A session command is never overtaken: if it can still succeed, it is already in the log. */

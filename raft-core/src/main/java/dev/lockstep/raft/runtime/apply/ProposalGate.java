@@ -12,7 +12,7 @@ import dev.lockstep.raft.runtime.request.AppendedProposals;
 import dev.lockstep.raft.runtime.request.Forwarder;
 import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.request.Proposals;
-import dev.lockstep.raft.runtime.request.Rejections;
+import dev.lockstep.raft.runtime.request.RefusalCauses;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.spi.ResultAccount;
 import java.time.Duration;
@@ -23,19 +23,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Passes proposals to the core at the pace of the leader's state machine. Those that do not fit the
- * {@link ApplyWindow} are held outside the log, where they can still be rejected with a definite
+ * {@link ApplyWindow} are held outside the log, where they can still be refused with a definite
  * outcome. Local and forwarded proposals form one queue in order of arrival.
  *
  * <p>Local proposals wait in {@link Proposals} until the drain calls {@link #offer}. A leader then
  * gives them to {@link ProposalAppender}, and a follower to {@link Forwarder}. Forwarded proposals
  * enter by {@link #receive} before the drain, and are appended at once unless they must be held.
  *
- * <p>The last proposal is rejected as soon as the queue is expected to take too long. The first is
- * rejected when its deadline is near, in case that estimate was missing or wrong. A forwarded
+ * <p>The last proposal is refused as soon as the queue is expected to take too long. The first is
+ * refused when its deadline is near, in case that estimate was missing or wrong. A forwarded
  * proposal carries no deadline and gets this host's timeout.
  *
- * <p>Large results narrow the window, on a follower too. A command is rejected while earlier
- * results pile up for its receiver.
+ * <p>Large results narrow the window, on a follower too. A command is refused while earlier results
+ * pile up for its receiver.
  *
  * <p>An urgent command is never held. It waits only for the window that is already in the log.
  *
@@ -72,7 +72,7 @@ public final class ProposalGate {
     private final HeldForwards forwards;
     private final ProposalAppender appender;
     private final Forwarder forwarder;
-    private final Rejections rejections;
+    private final RefusalCauses refusals;
     private final Consumer<@Nullable Overloaded> overloaded;
 
     private long holdingSinceNanos = NEVER;
@@ -81,7 +81,7 @@ public final class ProposalGate {
     /**
      * Creates the gate for one replica.
      *
-     * @param overloaded receives the rejection when the queue is full, and null when it has drained
+     * @param overloaded receives the refusal when the queue is full, and null when it has drained
      */
     public ProposalGate(
             RaftCore core,
@@ -92,7 +92,7 @@ public final class ProposalGate {
             Proposals local,
             AppendedProposals appended,
             Forwarder forwarder,
-            Rejections rejections,
+            RefusalCauses refusals,
             Consumer<@Nullable Overloaded> overloaded) {
         this.core = core;
         this.validator = validator;
@@ -102,13 +102,13 @@ public final class ProposalGate {
         this.timeoutNanos = options.proposalTimeout().toNanos();
         this.load = load;
         this.local = local;
-        this.appender = new ProposalAppender(core, memory, local, appended, rejections);
+        this.appender = new ProposalAppender(core, memory, local, appended, refusals);
         this.forwarder = forwarder;
-        this.rejections = rejections;
+        this.refusals = refusals;
         this.overloaded = overloaded;
     }
 
-    /** Appends, holds or rejects a forwarded proposal. */
+    /** Appends, holds or refuses a forwarded proposal. */
     public void receive(
             ReplicaId from, ForwardProposal message, ReplyCompletion reply, long nowNanos) {
         NotDone invalid = validator.refusal(from, message);
@@ -123,7 +123,7 @@ public final class ProposalGate {
             appender.append(from, message, message.after(), reply, List.of());
         } else if (forwards.bytes() >= options.maxUncommittedBytes()
                 || !memory.mayHold(forwards.heapBytes(), message.kind(), message.payload())) {
-            reply.notDone(rejections.overloaded());
+            reply.notDone(refusals.overloaded());
         } else {
             forwards.add(from, message, deadlineNanos, reply);
             holdingSinceNanos = Math.min(holdingSinceNanos, nowNanos);
@@ -134,7 +134,7 @@ public final class ProposalGate {
     public void update(long nowNanos) {
         if (leads()) {
             window().update(core.commitIndex(), core.appliedIndex(), nowNanos);
-            rejectNearDeadline(nowNanos);
+            refuseNearDeadline(nowNanos);
         } else {
             if (window != null) {
                 window.abandonRound();
@@ -187,9 +187,9 @@ public final class ProposalGate {
                 HeldForwards.Held first = forwards.removeFirst();
                 appender.append(first.from, first.message, first.after, first.reply, first.retries);
             }
-            rejectNearDeadline(nowNanos);
+            refuseNearDeadline(nowNanos);
         }
-        rejectExcess(nowNanos);
+        refuseExcess(nowNanos);
         if (held() > 0) {
             holdingSinceNanos = Math.min(holdingSinceNanos, nowNanos);
         }
@@ -206,7 +206,7 @@ public final class ProposalGate {
             local.refuse(proposal, refusal);
         } else if (!memory.hasSpaceForResult(
                 proposal.completion, proposal.kind, proposal.payload())) {
-            local.rejectOrPostpone(proposal, ResultAccount.refusal(), nowNanos);
+            local.refuseOrPostpone(proposal, ResultAccount.refusal(), nowNanos);
         } else if (leads()) {
             appender.append(proposal, nowNanos);
         } else {
@@ -236,7 +236,7 @@ public final class ProposalGate {
         return holdingSinceNanos != NEVER;
     }
 
-    /** Returns when a held proposal must be rejected at the latest, or {@code Long.MAX_VALUE}. */
+    /** Returns when a held proposal must be refused at the latest, or {@code Long.MAX_VALUE}. */
     public long deadlineNanos() {
         if (!isHolding() || held() == 0) {
             return NEVER;
@@ -262,9 +262,9 @@ public final class ProposalGate {
             return;
         }
         // The next leader cannot tell how long these have waited, so it gets only a short queue.
-        Overloaded cause = rejection(nowNanos);
+        Overloaded cause = refusal(nowNanos);
         while (held() * load.commandNanos(nowNanos) > share(SHORT_WAIT)) {
-            rejectFirst(cause);
+            refuseFirst(cause);
         }
         returnForwards();
     }
@@ -290,34 +290,34 @@ public final class ProposalGate {
                         || CostEstimate.withMargin(waitNanos) < deadlineNanos - nowNanos);
     }
 
-    private void rejectNearDeadline(long nowNanos) {
+    private void refuseNearDeadline(long nowNanos) {
         if (!isHolding()) {
             return;
         }
         long doneNanos = nowNanos + (remaining() + 1) * load.commandNanos(nowNanos);
         Overloaded cause = null;
         while (deadlineNanos() <= doneNanos) {
-            cause = cause == null ? rejection(nowNanos) : cause;
-            rejectFirst(cause);
+            cause = cause == null ? refusal(nowNanos) : cause;
+            refuseFirst(cause);
         }
     }
 
-    private void rejectFirst(Overloaded cause) {
+    private void refuseFirst(Overloaded cause) {
         if (isFirstLocal()) {
-            local.rejectOrPostpone(local.firstWaiting(), cause, core.nowNanos());
+            local.refuseOrPostpone(local.firstWaiting(), cause, core.nowNanos());
         } else {
-            reject(forwards.removeFirst(), cause);
+            refuse(forwards.removeFirst(), cause);
         }
     }
 
-    private void rejectExcess(long nowNanos) {
+    private void refuseExcess(long nowNanos) {
         Overloaded cause = null;
         while (held() > 0 && isLastTooLate(nowNanos)) {
-            cause = cause == null ? rejection(nowNanos) : cause;
+            cause = cause == null ? refusal(nowNanos) : cause;
             if (local.lastWaitingDeadlineNanos() >= forwards.lastDeadlineNanos()) {
-                local.rejectOrPostpone(local.lastWaiting(), cause, nowNanos);
+                local.refuseOrPostpone(local.lastWaiting(), cause, nowNanos);
             } else {
-                reject(forwards.removeLast(), cause);
+                refuse(forwards.removeLast(), cause);
             }
         }
         if (cause != null) {
@@ -342,7 +342,7 @@ public final class ProposalGate {
         return (remaining() + held()) * load.commandNanos(nowNanos);
     }
 
-    private Overloaded rejection(long nowNanos) {
+    private Overloaded refusal(long nowNanos) {
         long waitNanos = Math.min(expectedWaitNanos(nowNanos), share(BURST_WAIT));
         Duration retryAfter = Duration.ofNanos(Math.max(waitNanos, share(SHORT_WAIT)) / 2);
         return new Overloaded(
@@ -356,8 +356,8 @@ public final class ProposalGate {
                 retryAfter);
     }
 
-    private void reject(HeldForwards.Held held, Overloaded cause) {
-        ProposalAppender.reject(held.reply, held.retries, cause);
+    private void refuse(HeldForwards.Held held, Overloaded cause) {
+        ProposalAppender.refuse(held.reply, held.retries, cause);
     }
 
     private ApplyWindow window() {

@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 /**
  * Keeps slow queries from delaying committed entries. Once queries have run for a time slice, the
  * rest are deferred and alternate with the apply queue's other tasks, and those that would miss
- * their deadline are rejected. Deferring is safe at every read level, because the query sees a
- * newer state. Confined to the apply queue.
+ * their deadline are refused. Deferring is safe at every read level, because the query sees a newer
+ * state. Confined to the apply queue.
  */
 final class QueryBacklog {
     private static final long SLICE_NANOS = 100_000_000;
@@ -68,12 +68,12 @@ final class QueryBacklog {
         usedNanos = 0;
         waitedNanos = clock.nanoTime() - lastEndNanos;
         try {
-            rejectExcess(clock.nanoTime());
+            refuseExcess(clock.nanoTime());
             while (!deferred.isEmpty() && usedNanos < SLICE_NANOS) {
                 PendingRead<?> first = deferred.removeFirst();
                 long now = clock.nanoTime();
                 if (START_MARGIN * cost.nanos(now) > first.deadlineNanos - now) {
-                    first.fail(rejection(first, now));
+                    first.fail(refusal(first, now));
                 }
                 run(first);
             }
@@ -84,7 +84,7 @@ final class QueryBacklog {
         }
     }
 
-    private void rejectExcess(long nowNanos) {
+    private void refuseExcess(long nowNanos) {
         long costNanos = cost.nanos(nowNanos);
         Overloaded cause = null;
         while (!deferred.isEmpty()) {
@@ -93,13 +93,13 @@ final class QueryBacklog {
             if (CostEstimate.withMargin(waitNanos) <= Math.max(0, last.deadlineNanos - nowNanos)) {
                 return;
             }
-            cause = cause == null ? rejection(last, nowNanos) : cause;
+            cause = cause == null ? refusal(last, nowNanos) : cause;
             last.fail(cause);
             deferred.removeLast().release();
         }
     }
 
-    private Overloaded rejection(PendingRead<?> read, long nowNanos) {
+    private Overloaded refusal(PendingRead<?> read, long nowNanos) {
         return overloaded(read, (deferred.size() + 1L) * cost.nanos(nowNanos));
     }
 

@@ -34,7 +34,7 @@ import org.slf4j.Logger;
  * sync share the next (group commit). A large backlog is split, and the next part is appended while
  * the disk syncs the previous one.
  *
- * <p>On a full disk, a write with entries is rejected and the replica's later queued writes are
+ * <p>On a full disk, a write with entries is refused and the replica's later queued writes are
  * dropped; the replica then decides what to write. Writes without entries use the log's reserve. If
  * that is exhausted too, they wait here while the writer polls for free space.
  */
@@ -62,7 +62,7 @@ public final class GroupCommitWriter {
     /** Appended, and not known to be durable. */
     private final List<Job> unsynced = new ArrayList<>();
 
-    /** Rejections to report once the writes before them are durable. */
+    /** Refusals to report once the writes before them are durable. */
     private final List<Refused> refused = new ArrayList<>();
 
     /** The number of unsynced jobs that the running sync covers. */
@@ -73,7 +73,7 @@ public final class GroupCommitWriter {
     /** Whether the jobs for the next sync were appended during the last one. */
     private boolean isAhead;
 
-    /** The cause of the rejections that have not been reported yet, or null. */
+    /** The cause of the refusals that have not been reported yet, or null. */
     private @Nullable DiskFullException diskFullCause;
 
     /** Whether the first waiting job does not fit in the reserve. */
@@ -92,8 +92,7 @@ public final class GroupCommitWriter {
     /**
      * One replica's write. Its lane receives at most one outcome.
      *
-     * @param seenRefusals the number of rejections that the replica had seen when it queued the
-     *     write
+     * @param seenRefusals the number of refusals that the replica had seen when it queued the write
      * @param number the write's number at the replica's {@link SyncGate}
      */
     public record Job(
@@ -119,12 +118,12 @@ public final class GroupCommitWriter {
         }
     }
 
-    /** A job rejected for lack of space, and the state of its replica's log. */
+    /** A job refused for lack of space, and the state of its replica's log. */
     public record Refused(Job job, WrittenLog log) {}
 
     /**
      * Receives the outcomes of one replica's writes on its core loop, and identifies the writes
-     * that the replica queued before it learned of a rejection.
+     * that the replica queued before it learned of a refusal.
      */
     public abstract static class Lane {
         private final CoreScheduler coreLoop;
@@ -155,7 +154,7 @@ public final class GroupCommitWriter {
         /** Handles a write that is durable. */
         public abstract void durable(Job job);
 
-        /** Handles a write that a full disk rejected. Later queued jobs get no outcome. */
+        /** Handles a write that a full disk refused. Later queued jobs get no outcome. */
         public abstract void refused(WrittenLog log);
 
         /** Handles a write that is inconsistent with the log. */
@@ -165,7 +164,7 @@ public final class GroupCommitWriter {
     /** Receives the outcomes of writes, on the log loop. */
     public interface Listener {
         /**
-         * Reports the durable and rejected jobs after a sync.
+         * Reports the durable and refused jobs after a sync.
          *
          * @param full the cause if there is now no space for entries, otherwise null
          */

@@ -30,7 +30,7 @@ public final class SyncGate {
     /** The number of the latest write. */
     private long submitted;
 
-    /** The number of the latest write that was synced or rejected. */
+    /** The number of the latest write that was synced or refused. */
     private long completed;
 
     /** The writes for which messages wait, oldest first. Other writes need no object. */
@@ -108,7 +108,7 @@ public final class SyncGate {
         return held;
     }
 
-    /** Drops all held messages, because their writes were rejected. */
+    /** Drops all held messages, because their writes were refused. */
     public void clear() {
         releaseMemory();
         ends.first = null;

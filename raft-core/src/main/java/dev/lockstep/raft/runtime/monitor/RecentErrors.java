@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a host's most recent errors. Repeats are counted in one record, because a failed disk stops
- * all groups with the same error and a rejected peer keeps reconnecting.
+ * all groups with the same error and a refused peer keeps reconnecting.
  */
 public final class RecentErrors implements RaftListener {
     private static final int KEPT = 16;

@@ -16,12 +16,12 @@ import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies backpressure: bounds a group's pending local requests, and rejects the excess on the
+ * Applies backpressure: bounds a group's pending local requests, and refuses the excess on the
  * caller's thread.
  *
- * <p>Under overload, rejections must be cheap or they slow down accepted requests. Proposals that
- * the leader is expected to reject are therefore never sent to it, and rejections within one
- * millisecond share an exception. Thread-safe unless noted.
+ * <p>Under overload, refusals must be cheap or they slow down accepted requests. Proposals that the
+ * leader is expected to refuse are therefore never sent to it, and refusals within one millisecond
+ * share an exception. Thread-safe unless noted.
  */
 final class AdmissionControl {
     private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -63,7 +63,7 @@ final class AdmissionControl {
     private record CachedRefusal(Overloaded cause, Limit limit, long atNanos) {}
 
     /**
-     * The leader's last rejection, which is repeated without asking it.
+     * The leader's last refusal, which is repeated without asking it.
      *
      * @param local the exception if this replica is that leader, or else null
      */
@@ -82,7 +82,7 @@ final class AdmissionControl {
         READ
     }
 
-    /** The reason for a rejection. */
+    /** The reason for a refusal. */
     enum Limit {
         GROUP_PENDING,
         HOST_PENDING,
@@ -110,7 +110,7 @@ final class AdmissionControl {
     }
 
     /**
-     * Admits a request and returns null, or returns the rejection. An admitted request is counted
+     * Admits a request and returns null, or returns the refusal. An admitted request is counted
      * until it completes. For a proposal, {@link #taken} or {@link #withdrawn} must follow.
      */
     @Nullable Overloaded admit(Kind kind, long weight) {
@@ -143,7 +143,7 @@ final class AdmissionControl {
         return null;
     }
 
-    /** Returns the rejection of a read that has no query and no deadline, or null. */
+    /** Returns the refusal of a read that has no query and no deadline, or null. */
     @Nullable Overloaded refusalOfBarrier() {
         if (pendingBytes.get() > options.maxPendingBytes()) {
             return refusal(Limit.GROUP_PENDING);
@@ -171,7 +171,7 @@ final class AdmissionControl {
     /**
      * Updates the estimates after the view has been refreshed. Called on the core loop.
      *
-     * @param refusedBytes the total that leaders have rejected, which does not count as drained
+     * @param refusedBytes the total that leaders have refused, which does not count as drained
      * @return whether any proposal or read is pending
      */
     boolean viewUpdated(long refusedBytes, long nowNanos) {
@@ -188,7 +188,7 @@ final class AdmissionControl {
     }
 
     /**
-     * Repeats the local leader's rejection for as long as a follower would, or until it is called
+     * Repeats the local leader's refusal for as long as a follower would, or until it is called
      * with null. Called on the core loop.
      */
     void queueFull(@Nullable Overloaded cause) {
@@ -201,7 +201,7 @@ final class AdmissionControl {
                                 repeatUntil(cause.retryAfter(), loop.clock().nanoTime()));
     }
 
-    /** Records a remote leader's overload rejection and retry hint. Called on the core loop. */
+    /** Records a remote leader's overload refusal and retry hint. Called on the core loop. */
     void refusedByLeader(Duration hint, long nowNanos) {
         leaderRefusal =
                 new LeaderRefusal(null, hint, repeatUntil(retryAfter(hint, nowNanos), nowNanos));
@@ -240,7 +240,7 @@ final class AdmissionControl {
         return !leads() && own.compareTo(leadersHint) < 0 ? leadersHint : own;
     }
 
-    /** Returns the rejection that the leader is expected to give a proposal, or null. */
+    /** Returns the refusal that the leader is expected to give a proposal, or null. */
     @Nullable Overloaded expectedFromLeader(long weight) {
         LeaderRefusal standing = standingRefusal();
         if (standing != null && standing.local() != null) {
@@ -256,7 +256,7 @@ final class AdmissionControl {
         return isCacheOverfull() ? refusal(Limit.HOST_ENTRIES) : null;
     }
 
-    /** Returns the exception for a request rejected now. */
+    /** Returns the exception for a request refused now. */
     Overloaded refusal(Limit limit) {
         long nowNanos = loop.clock().nanoTime();
         CachedRefusal cached = last;

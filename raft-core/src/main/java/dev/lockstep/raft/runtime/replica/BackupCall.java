@@ -9,7 +9,7 @@ import dev.lockstep.raft.runtime.backup.BackupStream;
 import dev.lockstep.raft.runtime.backup.SpaceGuard;
 import dev.lockstep.raft.runtime.request.DerivedCall;
 import dev.lockstep.raft.runtime.request.PendingRead;
-import dev.lockstep.raft.runtime.request.Rejections;
+import dev.lockstep.raft.runtime.request.RefusalCauses;
 import dev.lockstep.raft.runtime.snapshot.BackupRequest;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.ReadLevel;
@@ -62,7 +62,7 @@ record BackupCall<T>(
     private void snapshot(Replica replica, long index) {
         Fault fault = replica.core().fault();
         if (fault != null) {
-            waiter.fail(Rejections.halted(fault));
+            waiter.fail(RefusalCauses.halted(fault));
             return;
         }
         Founding founding = replica.core().foundingState().founding();

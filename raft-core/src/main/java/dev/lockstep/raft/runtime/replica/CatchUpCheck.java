@@ -45,7 +45,7 @@ public final class CatchUpCheck {
 
     private void check() {
         if (caughtUp
-                || group.lifecycle().rejection() != null
+                || group.lifecycle().refusal() != null
                 || group.view().roleView().role() == Role.HALTED) {
             return;
         }
@@ -68,7 +68,7 @@ public final class CatchUpCheck {
     private void ended(@Nullable Throwable failure) {
         if (failure == null) {
             group.turn().post(() -> {}); // an idle group would keep the barrier until its next turn
-        } else if (group.lifecycle().rejection() == null) {
+        } else if (group.lifecycle().refusal() == null) {
             group.coreLoop().after(group.options().heartbeatInterval().toNanos(), this::check);
         }
     }

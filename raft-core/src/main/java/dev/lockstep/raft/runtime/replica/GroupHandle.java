@@ -350,7 +350,7 @@ public final class GroupHandle implements SessionGroup {
 
     @Override
     public boolean acceptsRequests() {
-        return lifecycle.rejection() == null;
+        return lifecycle.refusal() == null;
     }
 
     @Override
@@ -407,7 +407,7 @@ public final class GroupHandle implements SessionGroup {
         Payload counted = query == null ? Payload.EMPTY : query;
         NotDone refusal = tooLarge(counted);
         if (refusal == null) {
-            refusal = lifecycle.rejection();
+            refusal = lifecycle.refusal();
         }
         if (refusal == null) {
             refusal = admission.admit(AdmissionControl.Kind.READ, weightOf(counted));
@@ -455,9 +455,9 @@ public final class GroupHandle implements SessionGroup {
      * everything that is committed now. It has no deadline.
      */
     public CompletableFuture<Long> awaitReady() {
-        NotDone rejection = lifecycle.rejection();
-        if (rejection != null) {
-            return CompletableFuture.failedFuture(rejection);
+        NotDone refusal = lifecycle.refusal();
+        if (refusal != null) {
+            return CompletableFuture.failedFuture(refusal);
         }
         Overloaded overloaded = admission.refusalOfBarrier();
         if (overloaded != null) {
@@ -486,9 +486,9 @@ public final class GroupHandle implements SessionGroup {
             throw new IllegalArgumentException(
                     "afterIndex (" + afterIndex + ") must be a log index, 0 or EventPage.NOW");
         }
-        NotDone rejection = lifecycle.rejection();
-        if (rejection != null) {
-            return CompletableFuture.failedFuture(rejection);
+        NotDone refusal = lifecycle.refusal();
+        if (refusal != null) {
+            return CompletableFuture.failedFuture(refusal);
         }
         return afterIndex == EventPage.NOW
                 ? events.at(() -> read(null, ReadLevel.LINEARIZABLE, (index, response) -> index))
@@ -499,7 +499,7 @@ public final class GroupHandle implements SessionGroup {
         return catchUp;
     }
 
-    /** Rejects new requests, and stops the replica once the accepted ones have completed. */
+    /** Refuses new requests, and stops the replica once the accepted ones have completed. */
     public void close() {
         CompletableFuture<Void> unusedStopped = lifecycle.close();
     }
@@ -563,9 +563,9 @@ public final class GroupHandle implements SessionGroup {
     }
 
     private @Nullable NotDone refusalOfProposal(EntryKind kind, Payload payload) {
-        NotDone rejection = lifecycle.rejection();
-        if (rejection != null) {
-            return rejection;
+        NotDone refusal = lifecycle.refusal();
+        if (refusal != null) {
+            return refusal;
         }
         NotDone overloaded = admission.admit(AdmissionControl.Kind.PROPOSAL, weightOf(payload));
         return overloaded != null && validator.isEssential(kind, payload)

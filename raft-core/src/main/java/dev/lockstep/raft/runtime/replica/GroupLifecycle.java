@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks a replica from opening to closing. Requests are queued until the replica is open, and
- * rejected once it has closed or failed to open.
+ * refused once it has closed or failed to open.
  */
 public final class GroupLifecycle {
     /** The interval at which a closing replica checks for pending requests. */
@@ -70,16 +70,16 @@ public final class GroupLifecycle {
         public final void perform() {
             if (replica != null) {
                 start(replica);
-            } else if (queued != null && rejection == null) {
+            } else if (queued != null && refusal == null) {
                 queueUntilOpen(this, queued);
             } else {
-                NotDone cause = rejection;
+                NotDone cause = refusal;
                 fail(cause == null ? closedHere() : cause);
             }
         }
     }
 
-    private volatile @Nullable NotDone rejection;
+    private volatile @Nullable NotDone refusal;
 
     private volatile boolean closing;
 
@@ -127,8 +127,8 @@ public final class GroupLifecycle {
     }
 
     /** Returns the error for new requests, or null while they are accepted. */
-    public @Nullable NotDone rejection() {
-        return rejection;
+    public @Nullable NotDone refusal() {
+        return refusal;
     }
 
     public GroupListeners listeners() {
@@ -209,7 +209,7 @@ public final class GroupLifecycle {
     }
 
     /**
-     * Rejects new requests, and stops the replica once accepted ones, including forwarded ones,
+     * Refuses new requests, and stops the replica once accepted ones, including forwarded ones,
      * have completed. A leader first spends up to two election timeouts transferring leadership, so
      * that the group need not wait for an election. Thread-safe.
      *
@@ -217,8 +217,8 @@ public final class GroupLifecycle {
      */
     public CompletableFuture<Void> close() {
         if (startClosing()) {
-            if (rejection == null) {
-                rejection = closedHere();
+            if (refusal == null) {
+                refusal = closedHere();
             }
             turn.post(
                     () -> {
@@ -266,7 +266,7 @@ public final class GroupLifecycle {
 
     /** Halts the replica of a failed host without running its core. Thread-safe and idempotent. */
     public void abort(Fault fault, NotDone cause) {
-        rejection = cause;
+        refusal = cause;
         isStopped = true;
         Replica open = replica; // may be stale, so announceAbort repeats this on the core loop
         if (open != null) {
@@ -343,8 +343,8 @@ public final class GroupLifecycle {
         NotDone cause =
                 new NotDone(
                         NotDone.Reason.HALTED, "group " + group + " could not be opened: " + fault);
-        if (rejection == null) {
-            rejection = cause;
+        if (refusal == null) {
+            refusal = cause;
         }
         failQueued(cause);
     }
@@ -413,7 +413,7 @@ public final class GroupLifecycle {
 
     /**
      * Keeps a former leader running for a moment. A follower that has not yet heard of the
-     * successor still forwards proposals here, and without a rejection their outcome is unknown.
+     * successor still forwards proposals here, and without a refusal their outcome is unknown.
      */
     private void lingerAndDrain() {
         if (servesForwarders && replica != null && !replica.leads()) {

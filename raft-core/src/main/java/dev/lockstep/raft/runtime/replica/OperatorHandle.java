@@ -181,9 +181,9 @@ public final class OperatorHandle {
 
     private <T> CompletableFuture<T> submit(
             PendingCall<T> call, boolean hasDeadline, BiConsumer<Replica, Waiter<T>> request) {
-        NotDone rejection = group.lifecycle().rejection();
-        if (rejection != null) {
-            return CompletableFuture.failedFuture(rejection);
+        NotDone refusal = group.lifecycle().refusal();
+        if (refusal != null) {
+            return CompletableFuture.failedFuture(refusal);
         }
         if (waiters.incrementAndGet() > Waiter.MAX_WAITERS) {
             waiters.decrementAndGet();

@@ -111,10 +111,7 @@ final class PeerListCheck {
         // A new member hears from the leader before it receives the entry that added it.
         boolean added =
                 seenMembers().contains(node) || (node.equals(self) && core.leader() != null);
-        if (!added
-                && now != null
-                && core.fault() == null
-                && group.lifecycle().rejection() == null) {
+        if (!added && now != null && core.fault() == null && group.lifecycle().refusal() == null) {
             group.log()
                     .warn(
                             LOG,

@@ -24,7 +24,7 @@ import dev.lockstep.raft.runtime.monitor.ReplicaMeter;
 import dev.lockstep.raft.runtime.monitor.StatusPublisher;
 import dev.lockstep.raft.runtime.request.AppendedProposals;
 import dev.lockstep.raft.runtime.request.Proposals;
-import dev.lockstep.raft.runtime.request.Rejections;
+import dev.lockstep.raft.runtime.request.RefusalCauses;
 import dev.lockstep.raft.runtime.snapshot.BackupRequest;
 import dev.lockstep.raft.runtime.snapshot.ReplicaSnapshots;
 import dev.lockstep.raft.runtime.time.LogClockSync;
@@ -465,7 +465,7 @@ public final class Replica {
     private void failIfHalted() {
         Fault fault = driver.announced().fault();
         if (fault != null) {
-            NotDone why = Rejections.halted(fault);
+            NotDone why = RefusalCauses.halted(fault);
             if (core.isDistrusted()) {
                 requests.failReads(why);
             }

@@ -22,7 +22,7 @@ import dev.lockstep.raft.runtime.admin.CopyCountRequests;
 import dev.lockstep.raft.runtime.admin.LeaderProbe;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
-import dev.lockstep.raft.runtime.request.Rejections;
+import dev.lockstep.raft.runtime.request.RefusalCauses;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyFields;
 import dev.lockstep.raft.spi.EventLoop;
@@ -97,7 +97,7 @@ final class ReplicaAdmin implements AdminCoordinator.Owner {
         if (fault == null) {
             coordinator.transfer(target, untilNanos, waiter);
         } else {
-            waiter.fail(Rejections.halted(fault));
+            waiter.fail(RefusalCauses.halted(fault));
         }
     }
 

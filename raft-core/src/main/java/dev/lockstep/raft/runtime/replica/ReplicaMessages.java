@@ -45,7 +45,7 @@ final class ReplicaMessages {
     private final AppendThrottle throttle;
     private final @Nullable ReplicaMeter meter;
 
-    /** Appends that the transport has rejected since the last drain, or null if none. */
+    /** Appends that the transport has refused since the last drain, or null if none. */
     private @Nullable List<Event.Unsent> unsent;
 
     // The number of heartbeats that wait for the group's turn, and the latest of them.
@@ -209,12 +209,12 @@ final class ReplicaMessages {
         }
     }
 
-    /** Has the core resend rejected appends, and asks for dropped ones if they fit now. */
+    /** Has the core resend refused appends, and asks for dropped ones if they fit now. */
     void resumeAppends() {
-        List<Event.Unsent> rejected = unsent;
-        if (rejected != null) {
+        List<Event.Unsent> refused = unsent;
+        if (refused != null) {
             unsent = null;
-            rejected.forEach(driver::step);
+            refused.forEach(driver::step);
         }
         if (throttle.isWaiting()) {
             throttle.resume(driver::step);

@@ -29,7 +29,7 @@ import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.request.ProposalCall;
 import dev.lockstep.raft.runtime.request.Proposals;
 import dev.lockstep.raft.runtime.request.Reads;
-import dev.lockstep.raft.runtime.request.Rejections;
+import dev.lockstep.raft.runtime.request.RefusalCauses;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyFields;
 import dev.lockstep.raft.runtime.request.ReplyGrace;
@@ -58,7 +58,7 @@ final class ReplicaRequests {
     private final Applier applier;
     private final Proposals proposals;
     private final AppendedProposals appended;
-    private final Rejections rejections;
+    private final RefusalCauses refusals;
     private final Forwarder forwarder;
     private final ProposalGate gate;
     private final ReplySender replies;
@@ -99,8 +99,8 @@ final class ReplicaRequests {
         this.applier = applier;
         this.proposals = proposals;
         this.appended = appended;
-        this.rejections = new Rejections(handle.admission()::retryHint);
-        this.forwarder = new Forwarder(proposals, rejections, network);
+        this.refusals = new RefusalCauses(handle.admission()::retryHint);
+        this.forwarder = new Forwarder(proposals, refusals, network);
         this.gate =
                 new ProposalGate(
                         core,
@@ -111,7 +111,7 @@ final class ReplicaRequests {
                         proposals,
                         appended,
                         forwarder,
-                        rejections,
+                        refusals,
                         handle.admission()::queueFull);
         this.replies = replies;
     }
@@ -222,7 +222,7 @@ final class ReplicaRequests {
 
     // ---- messages from peers ----
 
-    /** Appends, holds or rejects a forwarded proposal. */
+    /** Appends, holds or refuses a forwarded proposal. */
     void onForward(ReplicaId from, ForwardProposal forward) {
         hasProposals = true;
         handle.lifecycle().proposalForwarded();
@@ -233,7 +233,7 @@ final class ReplicaRequests {
         if (handle.lifecycle().isClosing() || core.fault() != null) {
             reply.notLeader(); // retry at the next leader
         } else if (!forward.isUrgent() && handle.admission().isCacheOverfull()) {
-            reply.notDone(rejections.overloaded());
+            reply.notDone(refusals.overloaded());
         } else {
             gate.receive(from, forward, reply, driver.nowNanos());
         }

@@ -120,10 +120,10 @@ final class ReplicaWrites extends GroupCommitWriter.Lane {
         turn.add(() -> driver.step(new Event.Failed(fault)));
     }
 
-    /** Handles a write that was rejected by a full disk, together with all later writes. */
+    /** Handles a write that was refused by a full disk, together with all later writes. */
     private void unwritten(WrittenLog log) {
         acknowledgeRefusal();
         gate.clear();
-        driver.step(new Event.WriteRejected(log));
+        driver.step(new Event.WriteRefused(log));
     }
 }

@@ -32,7 +32,7 @@ import org.slf4j.Logger;
 
 /**
  * Sends replies to requests that other replicas forwarded. A command without a session is never
- * retried, so a reply that the transport rejects is kept and resent until the requester's timeout
+ * retried, so a reply that the transport refuses is kept and resent until the requester's timeout
  * has passed. Results are charged to the requester's account, which slows its further commands.
  * Confined to the core loop unless noted.
  */
@@ -58,7 +58,7 @@ final class ReplySender {
     private final LongSupplier term;
     private final MessageSender network;
 
-    /** Replies that the transport rejected, urgent and then oldest first. No queue is empty. */
+    /** Replies that the transport refused, urgent and then oldest first. No queue is empty. */
     private Map<ReplicaId, ArrayDeque<Unsent>> unsent = Collections.emptyMap();
 
     /** The urgent requests that await a reply, oldest first. Null until there has been one. */

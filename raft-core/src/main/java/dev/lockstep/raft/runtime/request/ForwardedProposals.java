@@ -153,8 +153,8 @@ final class ForwardedProposals {
         return earlier == null ? null : earlier.get(id);
     }
 
-    /** Records that an earlier attempt had no effect. If none had, the proposal can be rejected. */
-    void rejected(Proposal proposal, long id) {
+    /** Records that an earlier attempt had no effect. If none had, the proposal can be refused. */
+    void refused(Proposal proposal, long id) {
         forgetEarlier(id);
         proposal.retried = proposal.earlierIds().stream().anyMatch(each -> triedAs(each) != null);
     }

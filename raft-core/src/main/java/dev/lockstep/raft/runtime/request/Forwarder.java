@@ -19,22 +19,22 @@ public final class Forwarder {
     private final Proposals proposals;
     private final ForwardedProposals forwarded;
     private final ProposalOrder order;
-    private final Rejections rejections;
+    private final RefusalCauses refusals;
     private final MessageSender network;
 
     /** How long proposals are held for the next reply of a leader that is being replaced. */
     private final long holdNanos;
 
-    public Forwarder(Proposals proposals, Rejections rejections, MessageSender network) {
+    public Forwarder(Proposals proposals, RefusalCauses refusals, MessageSender network) {
         this.proposals = proposals;
         this.forwarded = proposals.forwarded();
         this.order = proposals.order();
-        this.rejections = rejections;
+        this.refusals = refusals;
         this.network = network;
         this.holdNanos = forwarded.timeoutNanos() / 2;
     }
 
-    /** Sends a waiting proposal once. If the transport rejects it, it keeps its place. */
+    /** Sends a waiting proposal once. If the transport refuses it, it keeps its place. */
     public boolean forward(Proposal proposal, ReplicaId leader, long term, long nowNanos) {
         ForwardProposal message =
                 new ForwardProposal(
@@ -80,7 +80,7 @@ public final class Forwarder {
             } else if (tried != null
                     && (reply.outcome() == ProposalReply.Outcome.OVERLOADED
                             || reply.outcome() == ProposalReply.Outcome.NOT_LEADER)) {
-                forwarded.rejected(tried, reply.id());
+                forwarded.refused(tried, reply.id());
             }
             return false;
         }
@@ -100,15 +100,16 @@ public final class Forwarder {
             }
             case OVERLOADED -> {
                 Proposal successor = proposal.successor;
-                proposals.rejectOrPostpone(
-                        proposal, rejections.overloaded(ReplyFields.retryHint(reply)), nowNanos);
+                proposals.refuseOrPostpone(
+                        proposal, refusals.overloaded(ReplyFields.retryHint(reply)), nowNanos);
                 // The leader may be holding the successor, which need no longer follow this one. A
-                // retry says so, unless the successor's own rejection arrives first.
+                // retry says so, unless the successor's own refusal arrives first.
                 if (successor != null && proposal.finished) {
                     forwarded.awaitOnlyUntil(successor, proposals.afterBackoff(nowNanos));
                 }
             }
-            case DISK_FULL -> proposals.rejectOrPostpone(proposal, Rejections.diskFull(), nowNanos);
+            case DISK_FULL ->
+                    proposals.refuseOrPostpone(proposal, RefusalCauses.diskFull(), nowNanos);
             case NOT_DONE -> {
                 NotDone cause = ReplyFields.cause(reply);
                 if (ReplyFields.isInvalid(reply)) {

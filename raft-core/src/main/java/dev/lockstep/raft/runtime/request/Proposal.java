@@ -91,7 +91,7 @@ public final class Proposal {
 
     /**
      * Completes the proposal on the apply thread. Its bytes are released first, or they could get
-     * the caller's next request rejected.
+     * the caller's next request refused.
      */
     public void applied(long index, Payload result) {
         releaseBytes();

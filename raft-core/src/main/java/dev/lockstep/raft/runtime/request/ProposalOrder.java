@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>A leader returns a proposal, and a later one is appended before the retry. To avoid this,
- *       proposals are held after a rejection or a leader change until the outstanding attempts get
+ *       proposals are held after a refusal or a leader change until the outstanding attempts get
  *       replies. The hold is bounded, so a proposal can still be overtaken; it then fails.
  *   <li>The network reorders two forwarded proposals. The indexes in the replies reveal this, and
  *       the one whose reply comes second is not reported as a success.

@@ -42,7 +42,7 @@ public final class Proposals {
     private final ProposalQueue urgent = new ProposalQueue();
 
     /**
-     * Proposals rejected for overload or a full disk that cannot fail as not done, because an
+     * Proposals refused for overload or a full disk that cannot fail as not done, because an
      * earlier attempt may have taken effect. They back off before the next attempt.
      */
     private final ProposalQueue postponed = new ProposalQueue();
@@ -133,7 +133,7 @@ public final class Proposals {
             if (proposal.isRetryable() || proposal.sequence > latest) {
                 waiting.add(proposal);
             } else {
-                finish(proposal, Rejections.overtaken());
+                finish(proposal, RefusalCauses.overtaken());
             }
         }
     }
@@ -353,7 +353,7 @@ public final class Proposals {
     }
 
     /** Fails the proposal, or postpones it if an earlier attempt may have taken effect. */
-    public void rejectOrPostpone(Proposal proposal, NotDone cause, long nowNanos) {
+    public void refuseOrPostpone(Proposal proposal, NotDone cause, long nowNanos) {
         if (proposal.finished) {
             return;
         }
@@ -426,7 +426,7 @@ public final class Proposals {
     }
 
     /**
-     * Uses a new ID, because a duplicate of the rejection could arrive after the retry is appended.
+     * Uses a new ID, because a duplicate of the refusal could arrive after the retry is appended.
      */
     void requeue(Proposal proposal) {
         if (!proposal.finished) {

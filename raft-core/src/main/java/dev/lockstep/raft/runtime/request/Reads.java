@@ -191,7 +191,7 @@ public final class Reads {
         return requests.isEmpty() ? null : requests.remove(id);
     }
 
-    /** Queues the reads of a rejected request for a retry. */
+    /** Queues the reads of a refused request for a retry. */
     public void refused(long id) {
         Request refused = removeRequest(id);
         if (refused != null && !refused.retried) {

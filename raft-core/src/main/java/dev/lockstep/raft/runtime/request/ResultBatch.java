@@ -42,7 +42,7 @@ final class ResultBatch implements Runnable {
 
     /** Hands the batch to the completion loop. Nothing may be added afterwards. */
     void submit() {
-        // First, or a callback's request could be rejected.
+        // First, or a callback's request could be refused.
         pendingBytes.remove(requests, requestBytes);
         completionLoop.accept(this, results.size());
     }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes the session table's response into a proposal's outcome. After an attempt with an unknown
- * outcome, a rejection does not prove that the command never ran.
+ * outcome, a refusal does not prove that the command never ran.
  */
 public final class SessionCompletion implements Completion {
     private static final String WHERE_TO_SEE_BUDGETS =

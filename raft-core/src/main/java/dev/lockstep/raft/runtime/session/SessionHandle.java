@@ -46,7 +46,7 @@ public final class SessionHandle {
     private boolean releaseScheduled;
 
     private boolean used = true;
-    private @Nullable NotDone rejection;
+    private @Nullable NotDone permanentRefusal;
     private boolean closing;
 
     /** Confined to the core loop. */
@@ -137,8 +137,8 @@ public final class SessionHandle {
     }
 
     private @Nullable NotDone refusal() {
-        if (rejection != null) {
-            return rejection;
+        if (permanentRefusal != null) {
+            return permanentRefusal;
         }
         HostFailure failure = failStop().failure();
         if (failure != null) {
@@ -201,8 +201,8 @@ public final class SessionHandle {
                 used = true;
                 release.received(result.size());
             }
-            if (expired && rejection == null) {
-                rejection = expired();
+            if (expired && permanentRefusal == null) {
+                permanentRefusal = expired();
             }
             last = closing && inFlight.isEmpty();
             releaseNow = hasResultsToRelease() && release.isDueNow();
@@ -219,7 +219,7 @@ public final class SessionHandle {
     }
 
     private boolean hasResultsToRelease() {
-        return rejection == null && inFlight.isEmpty() && release.isDueSoon();
+        return permanentRefusal == null && inFlight.isEmpty() && release.isDueSoon();
     }
 
     private void releaseResultsLater() {
@@ -268,7 +268,7 @@ public final class SessionHandle {
     private void keepAlive() {
         boolean idle;
         synchronized (this) {
-            if (rejection != null || !group.acceptsRequests()) {
+            if (permanentRefusal != null || !group.acceptsRequests()) {
                 return;
             }
             idle = !used;
@@ -334,14 +334,14 @@ public final class SessionHandle {
                 cause instanceof SessionExpired
                         || cause instanceof NotDone notDone
                                 && notDone.reason() == NotDone.Reason.SESSION_EXPIRED;
-        if (expired && rejection == null) {
-            rejection = expired();
+        if (expired && permanentRefusal == null) {
+            permanentRefusal = expired();
         }
     }
 
     // ---- closing ----
 
-    /** Rejects new commands, and closes the session once those in flight have completed. */
+    /** Refuses new commands, and closes the session once those in flight have completed. */
     public void close() {
         boolean now;
         synchronized (this) {
@@ -349,7 +349,7 @@ public final class SessionHandle {
                 return;
             }
             closing = true;
-            rejection =
+            permanentRefusal =
                     new NotDone(
                             NotDone.Reason.CLOSED,
                             "session " + id + " was closed by its client; nothing was done");

@@ -98,7 +98,7 @@ public final class ChunkInflater {
             SnapshotChunk plain = ChunkCompression.inflate(chunk);
             replica.post(() -> deliver(from, plain));
         } catch (DataFormatException e) {
-            replica.post(() -> reject(from, chunk.id(), e));
+            replica.post(() -> refuse(from, chunk.id(), e));
         }
     }
 
@@ -106,7 +106,7 @@ public final class ChunkInflater {
         admission.received(chunk, () -> replica.step(new Event.Received(from, chunk)));
     }
 
-    private void reject(ReplicaId from, SnapshotId id, DataFormatException cause) {
+    private void refuse(ReplicaId from, SnapshotId id, DataFormatException cause) {
         if (!id.equals(corrupt)) {
             corrupt = id;
             log.warn(

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.LongAdder;
 /** One replica's proposals, with a test in the place of the gate and the network. */
 abstract class ProposalStages {
     final PendingBytes pendingBytes = new PendingBytes(new LongAdder());
-    final Rejections rejections = new Rejections(() -> Duration.ofMillis(50));
+    final RefusalCauses rejections = new RefusalCauses(() -> Duration.ofMillis(50));
     final List<ForwardProposal> sent = new ArrayList<>();
     final List<Integer> resultBatches = new ArrayList<>();
     final Proposals proposals;
@@ -55,7 +55,7 @@ abstract class ProposalStages {
     }
 
     void rejectNext(long nowNanos) {
-        proposals.rejectOrPostpone(next(), rejections.overloaded(), nowNanos);
+        proposals.refuseOrPostpone(next(), rejections.overloaded(), nowNanos);
     }
 
     /** Handles a reply in a turn of its own. */

@@ -142,7 +142,7 @@ final class RunCommand implements Callable<Integer> {
         if (!scenarios.isEmpty()) {
             return runCoordination(scenarios, nemeses);
         }
-        // Reject invalid options before the slow build of the released commit.
+        // Refuse invalid options before the slow build of the released commit.
         configure(new KvApplication(List.of(), List.of()), nemeses);
         boolean upgrades = nemeses.stream().anyMatch(Nemesis::needsPreviousVersion);
         List<Path> current = currentClassPath();

@@ -18,7 +18,7 @@ import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients contend for one lock and write to a resource that rejects stale tokens. One of them
+ * Clients contend for one lock and write to a resource that refuses stale tokens. One of them
  * regularly pauses between checking that it holds the lock and writing. Further clients use a
  * read-write lock, and one overloads itself. All of them report lost leases.
  */

@@ -14,7 +14,7 @@ public final class HistoryReader {
     /**
      * Passes each call to a consumer, in file order.
      *
-     * @param consumer may reject a call by throwing {@link IllegalArgumentException}
+     * @param consumer may refuse a call by throwing {@link IllegalArgumentException}
      * @throws IOException if the file is unreadable, incomplete or has an invalid line, which the
      *     message names
      */

@@ -12,7 +12,7 @@ import java.util.List;
  */
 record SyscallFault(String calls, String effect, List<Path> files) {
     /**
-     * Rejects overwrites too, as a full copy-on-write file system does. Sockets use other calls.
+     * Refuses overwrites too, as a full copy-on-write file system does. Sockets use other calls.
      */
     static final SyscallFault FULL_DISK =
             new SyscallFault("pwrite64,pwritev,fallocate", "error=ENOSPC", List.of());

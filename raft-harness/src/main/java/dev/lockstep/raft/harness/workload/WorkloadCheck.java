@@ -36,7 +36,7 @@ final class WorkloadCheck {
     /** Takes a call of the first pass. */
     void index(Call call) {
         if (!call.request().isRead()) {
-            // Rejects a malformed write while the reader still knows its line.
+            // Refuses a malformed write while the reader still knows its line.
             workload.apply(workload.initial(), call.request(), null);
             anyWriteSucceeded |= call.response().isOk();
         }

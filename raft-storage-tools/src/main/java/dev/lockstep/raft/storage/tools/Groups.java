@@ -78,7 +78,7 @@ final class Groups {
     }
 
     /**
-     * Rejects replicas whose directory lacks the full state. A witness stores no commands, and a
+     * Refuses replicas whose directory lacks the full state. A witness stores no commands, and a
      * state machine with its own durable store leaves only recent entries here.
      */
     static void checkFull(GroupId group, RecoveredReplica replica) throws IOException {
@@ -108,7 +108,7 @@ final class Groups {
     }
 
     /**
-     * Rejects a replica with a recorded fault, which a backup or a new cluster would not inherit.
+     * Refuses a replica with a recorded fault, which a backup or a new cluster would not inherit.
      */
     static void checkTrusted(LogStore store, GroupId group) throws IOException {
         Fault fault = store.recordedFault(group);

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one replica that results from its log records. It also defines which record may
- * follow which: an append that breaks a rule is rejected, and a recovered record that breaks one is
+ * follow which: an append that breaks a rule is refused, and a recovered record that breaks one is
  * corrupt.
  */
 public final class ReplicaLog {

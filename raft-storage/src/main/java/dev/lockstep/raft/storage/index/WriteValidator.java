@@ -7,7 +7,7 @@ import dev.lockstep.raft.spi.ReplicaWrite;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Rejects a write that recovery would treat as corrupt, before any part of it is applied. */
+/** Refuses a write that recovery would treat as corrupt, before any part of it is applied. */
 public final class WriteValidator {
     /** The 64 MiB maximum of the group options, plus space for a command's envelope. */
     private static final int MAX_PAYLOAD_BYTES = 65 << 20;

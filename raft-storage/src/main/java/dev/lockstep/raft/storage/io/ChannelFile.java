@@ -139,7 +139,7 @@ final class ChannelFile implements Disk.File {
         channel.close();
     }
 
-    /** Lets tests simulate a file system that rejects direct I/O only at the first write. */
+    /** Lets tests simulate a file system that refuses direct I/O only at the first write. */
     synchronized void setDirectChannel(DirectChannel channel) {
         directTried = true;
         direct = channel;

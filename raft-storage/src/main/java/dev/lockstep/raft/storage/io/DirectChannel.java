@@ -46,7 +46,7 @@ public final class DirectChannel implements Closeable {
                             StandardOpenOption.WRITE,
                             DirectOption.find());
             try {
-                // Some file systems accept the option and reject the I/O. Probe with a read, not a
+                // Some file systems accept the option and refuse the I/O. Probe with a read, not a
                 // write.
                 int bytes = (int) unit;
                 StagingBuffers.read(channel, ByteBuffer.allocate(bytes), 0);

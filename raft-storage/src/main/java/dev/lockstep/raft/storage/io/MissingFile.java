@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A placeholder for a missing file. It is empty and rejects writes.
+ * A placeholder for a missing file. It is empty and refuses writes.
  *
  * @param name the file name
  */

@@ -28,7 +28,7 @@ public record PeerTable(List<HostIdentity> boots) {
         return boots.contains(peer.withoutPast());
     }
 
-    /** Returns the reason to reject the boot, or null if it is acceptable. */
+    /** Returns the reason to refuse the boot, or null if it is acceptable. */
     @Nullable Fault conflictOf(HostIdentity peer) {
         for (HostIdentity seen : boots) {
             if (peer.isOfSameDirectory(seen)) {

@@ -29,7 +29,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rebuilds replicas from log records, and rejects records that no correct writer could have
+ * Rebuilds replicas from log records, and refuses records that no correct writer could have
  * produced.
  *
  * <p>Lost records can make a replica's whole state unknown (see {@link LostStateTracker}). Its

@@ -45,7 +45,7 @@ final class Endpoint implements Transport.Receiver {
         loop = transport.loop();
     }
 
-    /** Returns the queued envelope, or null if the transport rejected it. */
+    /** Returns the queued envelope, or null if the transport refused it. */
     @Nullable Envelope send(NodeId to, Message message) {
         Envelope envelope = checker.register(identity, to, message);
         try {

@@ -148,7 +148,7 @@ final class Trials {
         return next == null ? "none" : next.dueMillis();
     }
 
-    /** A query may reject a state by throwing, as long as every instance does. */
+    /** A query may refuse a state by throwing, as long as every instance does. */
     private static Object answer(Instance instance, Payload query) {
         try {
             return instance.query(query);

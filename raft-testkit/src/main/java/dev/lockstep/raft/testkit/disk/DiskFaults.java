@@ -153,7 +153,7 @@ public final class DiskFaults {
         time.recent().note(() -> "disk " + disk + " is read-only");
     }
 
-    /** Returns the number of operations rejected because the disk was full or read-only. */
+    /** Returns the number of operations refused because the disk was full or read-only. */
     public long refused() {
         return refused;
     }

@@ -48,12 +48,12 @@ public final class SimulatedDisk {
         capacityBytes = bytes;
     }
 
-    /** Sets whether a full disk also rejects overwrites, as a copy-on-write file system does. */
+    /** Sets whether a full disk also refuses overwrites, as a copy-on-write file system does. */
     public void copyOnWrite(boolean now) {
         copiesOnWrite = now;
     }
 
-    /** Sets whether the disk rejects all changes. Earlier writes can still be synced. */
+    /** Sets whether the disk refuses all changes. Earlier writes can still be synced. */
     public void setReadOnly(boolean now) {
         readOnly = now;
     }

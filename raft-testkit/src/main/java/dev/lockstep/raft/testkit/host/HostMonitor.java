@@ -305,7 +305,7 @@ final class HostMonitor implements RaftListener {
                 machine.lost();
             }
         } else if (fault.code() == Fault.Code.DISK_FULL && !running && sawDiskFull()) {
-            // A disk that rejects even overwrites prevents a start. A running host must continue.
+            // A disk that refuses even overwrites prevents a start. A running host must continue.
             time.sometimes().hit("full disk: not started");
             time.recent().note(() -> node + " failed to start: " + fault);
             stopped = true;

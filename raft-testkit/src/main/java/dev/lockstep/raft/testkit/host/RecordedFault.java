@@ -26,7 +26,7 @@ public final class RecordedFault {
     /**
      * Notes that the replica halted.
      *
-     * @param diskFailed whether the disk has rejected a write, which excuses a missing record
+     * @param diskFailed whether the disk has refused a write, which excuses a missing record
      */
     void reported(Fault halt, boolean diskFailed) {
         boolean isDurable =

@@ -147,7 +147,7 @@ public final class SimulatedTransport implements Transport {
         return connected.get(other.node) == other;
     }
 
-    /** Performs this side's handshake check. A rejection is reported to both sides. */
+    /** Performs this side's handshake check. A refusal is reported to both sides. */
     boolean accepts(SimulatedTransport other) {
         HostIdentity mine = identity;
         HostIdentity theirs = other.identity;

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * command is therefore one operation in the history and is applied at most once.
  */
 final class SessionLane<I, O> {
-    /** Rejections caused by a temporary lack of capacity. */
+    /** Refusals caused by a temporary lack of capacity. */
     private static final Set<NotDone.Reason> CAPACITY_REJECTIONS =
             EnumSet.of(
                     NotDone.Reason.SESSION_FULL,

@@ -6,7 +6,7 @@ package dev.lockstep.raft.transport.netty;
  * @param framesSent envelopes queued for a connected peer
  * @param framesReceived envelopes delivered to the receiver
  * @param bytesReceived bytes read from all connections, after decryption
- * @param sendsRefused envelopes that {@link NettyTransport#send} rejected because the peer was
+ * @param sendsRefused envelopes that {@link NettyTransport#send} refused because the peer was
  *     disconnected, its queue was full, memory was short or the frame was too large
  * @param connectionsRefused handshakes that either side refused
  * @param malformed connections closed because of a malformed or unexpected frame

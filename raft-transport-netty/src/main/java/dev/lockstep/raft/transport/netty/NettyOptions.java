@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link #defaults} suits hosts in one region, and {@link #with} changes individual values.
  * Durations must be from 1 ms to 1 day, except that {@code maxBackoff} has no upper bound. Queue
- * limits must be positive. Once a queue reaches its limit further sends are rejected, so it exceeds
+ * limits must be positive. Once a queue reaches its limit further sends are refused, so it exceeds
  * the limit by at most one frame.
  *
  * @param bindAddress the address to listen on, for example with NAT or in a container. Default:

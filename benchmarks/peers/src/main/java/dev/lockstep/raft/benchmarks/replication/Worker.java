@@ -164,7 +164,7 @@ public final class Worker {
             // Created in every pass, so that the first write does not wait for class loading.
             byte[] command = Payloads.next(Load.DEFAULT_BYTES);
             if (adapter.isLeader()) {
-                // A new leader may reject writes at first; the next pass retries.
+                // A new leader may refuse writes at first; the next pass retries.
                 var unused = adapter.write(command).thenRun(this::onCommit);
             }
             Thread.sleep(2);

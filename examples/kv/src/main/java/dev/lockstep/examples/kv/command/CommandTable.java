@@ -13,7 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
-/** Looks up commands by name, and rejects unknown ones with the same errors as Redis. */
+/** Looks up commands by name, and refuses unknown ones with the same errors as Redis. */
 public final class CommandTable {
     private static final int MAX_ECHOED_CHARS = 128;
 

@@ -22,7 +22,7 @@ enum ExpiryFormat {
         return absolute;
     }
 
-    /** Converts an argument to milliseconds, and rejects it if the deadline would overflow. */
+    /** Converts an argument to milliseconds, and refuses it if the deadline would overflow. */
     long millis(Arguments args, int at, ClientSession session) {
         long value = args.integer(at);
         long base = absolute ? 0 : Math.max(0, session.serverContext().group().logTimeMillis());

@@ -169,7 +169,7 @@ final class RaftCommands {
     }
 
     /**
-     * Rejects negative indexes, which could equal {@link MembershipChange#ANY} and make the change
+     * Refuses negative indexes, which could equal {@link MembershipChange#ANY} and make the change
      * unconditional.
      */
     private static long index(long given) {

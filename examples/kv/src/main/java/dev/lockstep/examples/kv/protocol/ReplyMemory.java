@@ -13,14 +13,14 @@ import java.util.List;
  * Charges the replies that are not yet written to a socket to the host's budget. Thread-safe.
  *
  * <p>A large reply may use at most half of the remaining budget. Large replies are therefore
- * rejected well before the budget is exhausted, and other clients are still served.
+ * refused well before the budget is exhausted, and other clients are still served.
  */
 public final class ReplyMemory {
-    /** Replies up to this size are rejected only when memory is full. */
+    /** Replies up to this size are refused only when memory is full. */
     private static final int SMALL_BYTES = 64 * 1024;
 
     /**
-     * Replies up to this size, such as those to a whole batch of SET or INCR, are never rejected.
+     * Replies up to this size, such as those to a whole batch of SET or INCR, are never refused.
      * When memory is full, each client gets one at a time.
      */
     private static final int TINY_BYTES = 16 * 1024;

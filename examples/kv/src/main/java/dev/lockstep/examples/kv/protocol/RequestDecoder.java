@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * that does not complete its request in time.
  *
  * <p>Netty's Redis decoder is not used, because it sends seven messages through the pipeline for
- * one SET and rejects an inline command that ends with a bare LF.
+ * one SET and refuses an inline command that ends with a bare LF.
  */
 public final class RequestDecoder extends ByteToMessageDecoder {
     /** Small, because a partial line is buffered outside the memory budget. */

@@ -106,7 +106,7 @@ final class InboundConnection extends PeerConnection {
     boolean handle(ChannelHandlerContext ctx, Frame frame) {
         if (frame
                 instanceof
-                Frame.Data carried) { // the decoder rejects envelopes before the handshake
+                Frame.Data carried) { // the decoder refuses envelopes before the handshake
             host.counters.framesReceived.increment();
             received = true;
             receivedControl |= Lane.of(carried.envelope().message()) == Lane.CONTROL;

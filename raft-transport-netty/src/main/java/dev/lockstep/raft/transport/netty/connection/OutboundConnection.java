@@ -80,7 +80,7 @@ final class OutboundConnection extends PeerConnection {
         return false;
     }
 
-    /** A rejection of this boot halts the host, so it must come from the node that was dialled. */
+    /** A refusal of this boot halts the host, so it must come from the node that was dialled. */
     private void onRefusal(ChannelHandlerContext ctx, Fault refusal) {
         Fault unproven = null;
         if (host.self.isRejectedBy(refusal)) {

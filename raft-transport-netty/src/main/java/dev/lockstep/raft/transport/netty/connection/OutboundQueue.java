@@ -376,7 +376,7 @@ final class OutboundQueue {
         return lane(bulkLane).poll();
     }
 
-    /** Releases all queued buffers and rejects further envelopes. */
+    /** Releases all queued buffers and refuses further envelopes. */
     synchronized void discard() {
         discarded = true;
         continued = null;

@@ -15,7 +15,7 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Wraps the JDK's PKIX trust manager, so that a rejection names the certificate. */
+/** Wraps the JDK's PKIX trust manager, so that a refusal names the certificate. */
 final class PeerTrustManager extends X509ExtendedTrustManager {
     private final X509ExtendedTrustManager delegate;
 

@@ -7,11 +7,11 @@ import java.time.Duration;
 import java.util.function.Supplier;
 
 /** Explains to callers why a replica did nothing for their requests. */
-public final class Rejections {
+public final class RefusalCauses {
     private final Supplier<Duration> retryHint;
 
-    /** Creates the explanations, with the delay that this host suggests to rejected callers. */
-    public Rejections(Supplier<Duration> retryHint) {
+    /** Creates the explanations, with the delay that this host suggests to refused callers. */
+    public RefusalCauses(Supplier<Duration> retryHint) {
         this.retryHint = retryHint;
     }
 
@@ -48,7 +48,7 @@ public final class Rejections {
                 retryAfter);
     }
 
-    /** Returns the rejection of a leader whose host has no memory for another entry. */
+    /** Returns the refusal of a leader whose host has no memory for another entry. */
     public Overloaded outOfLogMemory() {
         Duration retryAfter = retryHint.get();
         return new Overloaded(
