@@ -1,8 +1,8 @@
 package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.model.Fault;
-import dev.lockstep.raft.model.HostFinding.Severity;
 import dev.lockstep.raft.model.HostFinding;
+import dev.lockstep.raft.model.HostFinding.Severity;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.RaftOptions;

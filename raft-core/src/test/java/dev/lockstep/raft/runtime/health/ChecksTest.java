@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
-import dev.lockstep.raft.model.HostFinding.Severity;
 import dev.lockstep.raft.model.HostFinding;
+import dev.lockstep.raft.model.HostFinding.Severity;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.QuotaUse;
