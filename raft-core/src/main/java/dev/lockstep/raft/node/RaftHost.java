@@ -760,7 +760,7 @@ public final class RaftHost implements AutoCloseable {
 
         /**
          * Sets the receiver of timings and counts. Default: {@link RaftMetrics#NONE}, which also
-         * avoids reading the clock for measurements.
+         * avoids reading the clock for them. Log syncs are always timed, for the findings.
          */
         public Builder metrics(RaftMetrics metrics) {
             this.metrics = metrics;

@@ -347,7 +347,11 @@ public final class GroupCommitWriter {
             store.sync(this::appendDuringSync);
             span.ends(syncing);
             full = diskFullCause == null ? store.diskFull() : diskFullCause;
-            measure(startNanos);
+            if (syncing > 0) {
+                long endNanos = clock.nanoTime();
+                syncs.record(endNanos, endNanos - startNanos); // for the findings
+                measure(startNanos, endNanos);
+            }
             reportWritten(full);
             moreWork = hasMoreWork() || full == null && store.isFreeing();
             publishBacklog();
@@ -436,12 +440,7 @@ public final class GroupCommitWriter {
         return bytes;
     }
 
-    private void measure(long startNanos) {
-        if (syncing == 0) {
-            return;
-        }
-        long endNanos = clock.nanoTime();
-        syncs.record(endNanos, endNanos - startNanos);
+    private void measure(long startNanos, long endNanos) {
         if (metrics == RaftMetrics.NONE) {
             return;
         }
