@@ -5,6 +5,7 @@ import dev.lockstep.raft.config.HostConfig;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.SearchStrategy;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
@@ -25,7 +26,7 @@ final class ClientConfiguration {
     }
 
     @Bean
-    @ConditionalOnMissingBean(name = "lockstepGroups")
+    @ConditionalOnMissingBean(name = "lockstepGroups", search = SearchStrategy.CURRENT)
     RaftGroups lockstepGroups(RaftClient client) {
         return client::group;
     }

@@ -54,6 +54,34 @@ class AotBeanSelectorTest {
                 .hasMessageContainingAll("AOT", "at build time");
     }
 
+    @Test
+    void readinessStateThatTheBuildIncludedIsAccepted() {
+        DefaultListableBeanFactory generated = definitions("spring.aot.processing=true");
+        for (String name :
+                List.of(
+                        "healthEndpointGroupMembershipValidator",
+                        "readinessStateHealthIndicator")) {
+            generated.registerBeanDefinition(name, new RootBeanDefinition(Object.class));
+        }
+        new AotBeanSelector(
+                        environment(
+                                "management.endpoint.health.group.readiness.include="
+                                        + "readinessState,lockstep"))
+                .postProcessBeanDefinitionRegistry(generated);
+        assertThat(names(generated)).contains("lockstepHealthIndicator");
+    }
+
+    @Test
+    void clientInAChildContextDoesNotUseTheGroupsOfItsParent() {
+        AnnotationConfigApplicationContext child = new AnnotationConfigApplicationContext();
+        child.getDefaultListableBeanFactory()
+                .setParentBeanFactory(definitions("lockstep.enabled=true"));
+        child.setEnvironment(environment(SEEDS));
+        child.register(LockstepAutoConfiguration.class);
+        child.refreshForAotProcessing(new RuntimeHints());
+        assertThat(child.getBeanDefinitionNames()).contains("lockstepClient", "lockstepGroups");
+    }
+
     private static StandardEnvironment environment(String properties) {
         StandardEnvironment environment = new StandardEnvironment();
         TestPropertyValues.of(properties.split(" ", -1)).applyTo(environment);
