@@ -209,6 +209,22 @@ class ReplayTest {
     }
 
     @Test
+    void findsAGroupWhoseFileNameIsEscapedInASet() throws Exception {
+        Path set = Files.createDirectory(root.resolve("set"));
+        try (RaftHost host = alone(0)) {
+            RaftGroup group = host.open("aux", new Sum());
+            add(group, 3);
+            try (Backup backup = group.backup().get()) {
+                backup.saveTo(set.resolve("aux+0.backup"), false);
+            }
+        }
+        try (var replay = Replay.of(set, "aux").open(Sum::new, CODECS)) {
+            replay.runTo(replay.lastIndex());
+            assertThat(replay.query(0L)).isEqualTo(3);
+        }
+    }
+
+    @Test
     void findsASnapshotVolumeWhereItIsOrWhereItWasMoved() throws Exception {
         Path volume = Files.createDirectory(root.resolve("volume"));
         try (RaftHost host =

@@ -180,6 +180,13 @@ class FrameCodecTest {
         }
     }
 
+    @Test
+    void fieldBeforeSeveralStrayEndGroupTagsIsKept() throws IOException {
+        byte[] termBeforeEndGroups = frame("aa010408077c7c");
+        assertThat(codec.decodeEnvelope(termBeforeEndGroups).message())
+                .isEqualTo(new TimeoutNow(7));
+    }
+
     private static byte[] frame(String envelopeHex) {
         return HexFormat.of().parseHex("22%02x%s".formatted(envelopeHex.length() / 2, envelopeHex));
     }
