@@ -123,6 +123,20 @@ class SetArchiveTest {
     }
 
     @Test
+    void retentionLeavesTheSetsOfAHostWhoseNameDiffersOnlyInCase() throws IOException {
+        StoredSet first = good("a");
+        StoredSet second = good("a");
+        archive = new SetArchive(volume, "c@N1");
+        archive.lock().close();
+        StoredSet expired = good("a");
+        StoredSet newest = good("a");
+        archive.retain(1, histories("a"));
+        assertRemaining(first, second);
+        assertThat(expired.path()).doesNotExist();
+        assertThat(BackupSet.verify(newest.path())).hasSize(1);
+    }
+
+    @Test
     void atLeastOneSetMustBeKept() {
         assertThatIllegalArgumentException().isThrownBy(() -> ScheduledBackups.to(volume).keep(0));
     }

@@ -72,6 +72,23 @@ class BackupSetTest {
     }
 
     @Test
+    void portNamesAreEscapedOnlyWithOneDigit() throws IOException {
+        saveAll("com1", "lpt9.x", "com10", "com.example", "lpt");
+        assertThat(backupNames())
+                .containsExactlyInAnyOrder("com1+0", "lpt9+x+0", "com10", "com.example", "lpt");
+    }
+
+    @Test
+    void setWithOnlyEscapedNamesIsNotReplacedByAnotherCluster() throws IOException {
+        saveAll("aux", "eu", "EU");
+        ClusterId other = new ClusterId("other");
+        assertThatIOException()
+                .isThrownBy(() -> BackupSet.open(directory, other, List.of(A)).close())
+                .withMessageContaining("of cluster c");
+        assertThat(BackupSet.verify(directory)).hasSize(3);
+    }
+
+    @Test
     void resumedSetKeepsItsFileNamesWhenATwinIsAdded() throws IOException {
         GroupId twin = GroupId.of("A");
         try (BackupSet set = open(A)) {
