@@ -111,7 +111,10 @@ public final class VolumeCheck {
         String mode;
         try {
             mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(directory));
-        } catch (IOException | UnsupportedOperationException e) {
+        } catch (UnsupportedOperationException e) {
+            return HostFinding.notChecked(
+                    PERMISSIONS, "the file system of " + directory + " has no POSIX permissions");
+        } catch (IOException e) {
             return HostFinding.notChecked(
                     PERMISSIONS, "the mode of " + directory + " cannot be read");
         }

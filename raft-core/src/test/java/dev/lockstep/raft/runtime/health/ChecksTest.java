@@ -24,6 +24,9 @@ import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.LogStore.Volume;
 import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +39,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class ChecksTest {
     private static final long HOUR = Duration.ofHours(1).toMillis();
@@ -69,6 +73,15 @@ class ChecksTest {
             is(VolumeCheck.space(new Volume("log", wanted - 1, total)), WARNING, "log volume");
         }
         is(VolumeCheck.space(new Volume("log", Long.MAX_VALUE, 0)), NOT_CHECKED);
+    }
+
+    @Test
+    void fileSystemWithoutModesIsNotReportedAsUnreadable(@TempDir Path directory)
+            throws IOException {
+        try (FileSystem zip =
+                FileSystems.newFileSystem(directory.resolve("a.zip"), Map.of("create", "true"))) {
+            is(VolumeCheck.permissions(zip.getPath("/")), NOT_CHECKED, "no POSIX permissions");
+        }
     }
 
     @Test
