@@ -172,7 +172,7 @@ public final class SegmentPreallocator implements Closeable {
         next = null;
         lastTaken = sequence;
         continueAfter(made);
-        if (ready != null) {
+        if (ready != null && !BusyFiles.WINDOWS) {
             ready.file().close();
         }
         return made;
