@@ -160,7 +160,7 @@ final class AdminClient {
         if (status == HttpURLConnection.HTTP_UNAUTHORIZED) {
             throw new CommandException(
                     Exit.UNAUTHORIZED,
-                    (token.isEmpty() ? "this command needs credentials" : "the token was rejected")
+                    (token.isEmpty() ? "this command needs credentials" : "the token was refused")
                             + "; use --token-file, LOCKSTEPCTL_TOKEN, or --cert and --key");
         }
         InputStream body = http.getErrorStream();
@@ -215,7 +215,7 @@ final class AdminClient {
                 return new CommandException(
                         Exit.UNAUTHORIZED,
                         endpoint
-                                + " rejected the client certificate, or needs one ("
+                                + " refused the client certificate, or needs one ("
                                 + alert.group(1)
                                 + "); use --cert and --key with an unexpired certificate from a CA in its admin.tls.trusted");
             }

@@ -7,7 +7,7 @@ enum Exit {
     USAGE(2, "invalid usage"),
     REFUSED(3, "refused or failed"),
     UNREACHABLE(4, "no endpoint is reachable"),
-    UNAUTHORIZED(5, "credentials missing or rejected"),
+    UNAUTHORIZED(5, "credentials missing or refused"),
     UNKNOWN(6, "outcome unknown, or still in progress at the timeout");
 
     final int code;

@@ -24,7 +24,7 @@ class AdminClientTest {
                 CommandException error = AdminClient.notDone(ENDPOINT, each);
                 assertThat(error.exit).isEqualTo(Exit.UNAUTHORIZED);
                 assertThat(error.retryable).isFalse();
-                assertThat(error).hasMessageContainingAll("rejected the client certificate", alert);
+                assertThat(error).hasMessageContainingAll("refused the client certificate", alert);
             }
         }
     }

@@ -130,7 +130,7 @@ public record HostIdentity(
                                         : " was seen with a different history")
                                 + ": an older copy has replaced the directory or is in use "
                                 + "elsewhere. The copy may lack votes and entries that the node"
-                                + " acknowledged, so its messages are rejected. Stop the node "
+                                + " acknowledged, so its messages are refused. Stop the node "
                                 + "and start it from its newest directory. If that is lost, "
                                 + "start it from an empty one and replace it in its groups. If "
                                 + "boot "
@@ -151,7 +151,7 @@ public record HostIdentity(
                                 + Long.toHexString(seen.bootNonce)
                                 + ". One runs on a copy of the other's directory, and each "
                                 + "lacks what the other acknowledged, so messages from the "
-                                + "later one are rejected. Stop the process that runs on the "
+                                + "later one are refused. Stop the process that runs on the "
                                 + "copy, and delete the copy. If only one process is running, an "
                                 + "older copy has replaced its directory: start it from the newest "
                                 + "one, or from an empty one and replace it in its groups.");

@@ -210,7 +210,7 @@ final class GroupCalls implements Router.Listener {
                                 || notDone.reason() == NotDone.Reason.HALTED)
                 ? new NotDone(
                         NotDone.Reason.NO_LEADER,
-                        "a later command overtook this one, which a host had rejected: "
+                        "a later command overtook this one, which a host had refused: "
                                 + last.getMessage())
                 : last;
     }

@@ -134,10 +134,10 @@ public final class CertificateCheck {
             return HostFinding.warning(
                     NAME,
                     message,
-                    "Rotate the CA, or remove it if it is no longer used. Other TLS software rejects an expired CA.");
+                    "Rotate the CA, or remove it if it is no longer used. Other TLS software refuses an expired CA.");
         }
         String remedy =
-                "Renew it and replace the file. New connections fail after the expiry. If this finding remains, the node's log says why it rejected the file; otherwise restart the node.";
+                "Renew it and replace the file. New connections fail after the expiry. If this finding remains, the node's log says why it refused the file; otherwise restart the node.";
         return expired
                 ? HostFinding.critical(NAME, message, remedy)
                 : HostFinding.warning(NAME, message, remedy);

@@ -478,7 +478,7 @@ public final class GroupCommitWriter {
                         + cause.getMessage()
                         + ". Acknowledged writes are safe. Replicas on this host accept no "
                         + "entries, but vote and respond while the log's reserve lasts. Leaders"
-                        + " transfer leadership to a voter with free space, or reject proposals"
+                        + " transfer leadership to a voter with free space, or refuse proposals"
                         + " with DISK_FULL if there is none. Free space on the disk, enlarge it"
                         + " or make it writable, but delete nothing in the host's directory. "
                         + "The host then resumes automatically.");

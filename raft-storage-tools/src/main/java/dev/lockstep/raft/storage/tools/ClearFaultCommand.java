@@ -52,7 +52,7 @@ final class ClearFaultCommand {
         }
         if (StorageInspection.directoryFault(directory.view()) != null) {
             terminal.print(
-                    "Peers will accept this directory, and then reject every other copy of it. If a"
+                    "Peers will accept this directory, and then refuse every other copy of it. If a"
                             + " group has a leader, its replica here fetches the entries that it lacks, and"
                             + " meanwhile votes only for replicas that have them. A leader on release 0.3 or earlier"
                             + " halts the replica again: move its leadership before you restart this node.");

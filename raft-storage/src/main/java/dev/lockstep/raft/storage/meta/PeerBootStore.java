@@ -221,7 +221,7 @@ public final class PeerBootStore implements PeerBoots, Closeable {
                         + disk
                         + " "
                         + why
-                        + ". Nothing is lost, but that host rejects newly started peers, "
+                        + ". Nothing is lost, but that host refuses newly started peers, "
                         + "because it could not detect if their directories were later replaced"
                         + " by older copies.");
     }
