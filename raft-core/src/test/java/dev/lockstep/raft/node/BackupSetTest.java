@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class BackupSetTest {
@@ -34,6 +36,7 @@ class BackupSetTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "directories cannot be synced")
     void manifestIsDurableBeforeTheFirstFileAndAfterTheLast() throws Throwable {
         InputStream a = backup("c", "a", 1);
         List<String> steps =

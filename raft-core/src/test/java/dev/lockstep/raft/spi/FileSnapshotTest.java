@@ -16,6 +16,8 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Snapshots of a state that consists of files. */
@@ -144,6 +146,7 @@ class FileSnapshotTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "symbolic links need a privilege")
     void linkIsRefusedSinceItsTargetMayBeAnywhere() throws IOException {
         Path directory = checkpoint();
         Files.createSymbolicLink(directory.resolve("link"), directory.resolve("CURRENT"));
@@ -156,6 +159,7 @@ class FileSnapshotTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "symbolic links need a privilege")
     void linkedDirectoriesAreFollowed() throws IOException {
         Path from = checkpoint();
         Path to = Files.createDirectories(temporary.resolve("volume/to"));
@@ -170,6 +174,7 @@ class FileSnapshotTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "symbolic links need a privilege")
     void retargetedLinkChangesNeitherWhatIsWrittenNorWhatIsDeleted() throws IOException {
         Path from = checkpoint();
         Path link = link("current", from);
@@ -183,6 +188,7 @@ class FileSnapshotTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "symbolic links need a privilege")
     void danglingLinksAndPlainFilesAreRefused() throws IOException {
         Path link = link("link", temporary.resolve("unmounted"));
         assertThatThrownBy(() -> write(FileSnapshot.of(link))).hasMessageContaining("unmounted");

@@ -10,6 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Properties;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the systemd unit and its configuration file. */
@@ -18,6 +20,7 @@ class SystemdUnitTest {
     private static final Path ANALYZE = Path.of("/usr/bin/systemd-analyze");
 
     @Test
+    @EnabledOnOs(OS.LINUX)
     void systemdAcceptsEverySetting(@TempDir Path directory) throws Exception {
         assumeTrue(Files.isExecutable(ANALYZE), "systemd is not installed");
         Path copy = Files.copy(UNIT, directory.resolve(UNIT.getFileName()));

@@ -16,6 +16,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** No host is kept from the old directory before one can start from the copy. */
@@ -120,6 +122,7 @@ class RescueTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "symbolic links need a privilege")
     void copiesIntoAnEmptyVolumeNamedThroughALink() throws IOException {
         Path lostAndFound = Files.createDirectories(root.resolve("volume/lost+found"));
         copy = Files.createSymbolicLink(root.resolve("link"), lostAndFound).resolve("..");

@@ -19,6 +19,9 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A file of a real directory: what interrupts do to it, and what it leaves open. */
@@ -63,6 +66,7 @@ class ChannelFileTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "a directory cannot be opened")
     void aReadThatFailsNamesItsFile(@TempDir Path parent) throws IOException {
         Path unreadable = Files.createDirectory(parent.resolve("unreadable"));
         try (ChannelFile file = ChannelFile.openToRead(unreadable)) {
@@ -131,6 +135,7 @@ class ChannelFileTest {
     }
 
     @Test
+    @EnabledOnOs(OS.LINUX)
     void readOnlyFileIsNeverWrittenAndIsClosed() throws IOException {
         Disk disk = FileSystemDisk.in(directory);
         Disk.File file = disk.openToRead("file");
@@ -147,6 +152,7 @@ class ChannelFileTest {
 
     /** The file is gone as soon as it is open, on systems where an open file can go. */
     @Test
+    @EnabledOnOs(OS.LINUX)
     void writableButUnreadableFileIsNotLeftOpen() throws IOException {
         assumeTrue(Files.isDirectory(DESCRIPTORS), "this system doesn't tell");
         assertThatThrownBy(() -> ChannelFile.open(path, StandardOpenOption.DELETE_ON_CLOSE))

@@ -11,6 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Other processes are in {@link DirectoryLockIT}. */
@@ -19,6 +22,7 @@ class DirectoryLockTest {
 
     /** The file is taken away, so that it would be there again if anybody opened it. */
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "a deleted file may keep its name")
     void lockHolderNeverReopensTheLockFile() throws IOException {
         Path file = directory.resolve(DirectoryLock.FILE);
         try (Closeable held = DirectoryLock.exclusive(directory)) {
@@ -35,6 +39,7 @@ class DirectoryLockTest {
 
     /** Somebody may try again and again, and whatever was opened can't be closed. */
     @Test
+    @EnabledOnOs(OS.LINUX)
     void theFileIsOpenedOnceWhenForeignCodeHoldsTheLock() throws IOException {
         Path open = Path.of("/proc/self/fd");
         assumeTrue(Files.isDirectory(open), "no list of open files here");

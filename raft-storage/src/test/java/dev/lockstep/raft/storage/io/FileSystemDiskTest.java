@@ -11,6 +11,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A crash must not take the whole directory, with votes in it. */
@@ -45,6 +48,7 @@ class FileSystemDiskTest {
 
     /** Some file systems on which others are mounted sync no directory. */
     @Test
+    @EnabledOnOs(OS.LINUX)
     void mountPointNeedsNoSyncOfItsParent() throws IOException {
         Path mounted = Path.of("/proc");
         assumeTrue(Files.isDirectory(mounted), "nothing is known to be mounted");
@@ -52,6 +56,7 @@ class FileSystemDiskTest {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "a deleted file may keep its name")
     void syncFailsOnceTheFileHasBeenDeleted() throws IOException {
         Path path = Files.createFile(parent.resolve("segment"));
         try (ChannelFile file = ChannelFile.open(path)) {

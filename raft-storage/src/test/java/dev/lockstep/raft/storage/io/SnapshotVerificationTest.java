@@ -20,6 +20,8 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -100,6 +102,7 @@ class SnapshotVerificationTest {
 
     /** It reads this file from memory only, as others would read one that the disk has lost. */
     @Test
+    @EnabledOnOs(OS.LINUX)
     void firstVerificationAfterAStartDoesNotFallBackToThePageCache(@TempDir Path directory)
             throws IOException {
         Path inMemory = Path.of("/proc/version");

@@ -17,6 +17,7 @@ import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.Lane;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.transport.netty.codec.Frame;
+import dev.lockstep.raft.transport.netty.platform.SocketBackend;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -384,7 +385,9 @@ class NettyTransportTest extends LeakChecked {
                 before++;
             }
             // What the socket had already: two times 128 KiB, and what the system adds.
-            assertThat(before).as("of %d appends", queued).isLessThan(20);
+            // NIO cannot limit the unsent data in the kernel, which takes a few megabytes.
+            int limit = SocketBackend.name().equals("epoll") ? 20 : queued / 2;
+            assertThat(before).as("of %d appends", queued).isLessThan(limit);
             n2.close();
         }
     }
