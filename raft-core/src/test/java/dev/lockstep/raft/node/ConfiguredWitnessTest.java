@@ -54,8 +54,10 @@ class ConfiguredWitnessTest {
         await().until(() -> first.lowestApplicationVersion() == 2);
 
         assertThat(openOnBoth("later").propose(Payload.of(5)).join().asLong()).isEqualTo(5);
-        hosts.get("n1").group("later").close();
-        hosts.get("n2").group("later").close();
+        List<RaftGroup> closing =
+                List.of(hosts.get("n1").group("later"), hosts.get("n2").group("later"));
+        closing.forEach(RaftGroup::close);
+        closing.forEach(group -> group.stopped().join());
         await().until(() -> hosts.get(witness).unopened().size() == 1);
         await().until(() -> hosts.get(witness).health().isReady());
 

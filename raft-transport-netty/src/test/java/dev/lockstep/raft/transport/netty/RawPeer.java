@@ -15,6 +15,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.net.SocketTimeoutException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
@@ -70,6 +71,8 @@ public final class RawPeer implements AutoCloseable {
         int length;
         try {
             length = in.readInt();
+        } catch (SocketTimeoutException e) {
+            throw e;
         } catch (IOException e) {
             return null; // closed, or reset since we had sent more than it read
         }
@@ -125,7 +128,11 @@ public final class RawPeer implements AutoCloseable {
     }
 
     public boolean closedByOther() throws IOException {
-        return read() == null;
+        Frame next = read();
+        while (next == Frame.Signal.PONG) { // a slow host sends these unsolicited
+            next = read();
+        }
+        return next == null;
     }
 
     @Override
