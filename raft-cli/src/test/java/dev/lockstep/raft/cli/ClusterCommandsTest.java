@@ -260,7 +260,7 @@ class ClusterCommandsTest {
         run("storage inspect", restored).prints("m1");
 
         environment.put("LOCKSTEPCTL_TOKEN", "wrong");
-        run("drain n1").fails(5, "rejected");
+        run("drain n1").fails(5, "the token was refused");
     }
 
     @Test
