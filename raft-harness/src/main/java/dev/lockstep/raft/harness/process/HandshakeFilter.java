@@ -7,7 +7,9 @@ import java.io.InputStream;
 import java.io.PushbackInputStream;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.zip.CRC32C;
 
 /**
  * Removes the addresses from Lockstep's plaintext handshake.
@@ -23,6 +25,7 @@ final class HandshakeFilter {
     private static final int HELLO_PLACE = 7;
     private static final int HELLO_ACK = 2;
     private static final int HELLO_ACK_OTHERS = 4;
+    private static final int CHECKSUM_TAG = 9 << 3 | 5;
 
     private volatile boolean recognized;
 
@@ -94,7 +97,21 @@ final class HandshakeFilter {
         }
         out.write(size);
         out.writeBytes(kept.toByteArray());
-        return out.toByteArray();
+        frame.limit(bytes.length);
+        boolean hasChecksum = frame.hasRemaining() && varint(frame) == CHECKSUM_TAG;
+        return hasChecksum ? withChecksum(out.toByteArray()) : out.toByteArray();
+    }
+
+    /** Without this field the hosts would send no checksums, unlike in production. */
+    private static byte[] withChecksum(byte[] frame) {
+        CRC32C crc = new CRC32C();
+        crc.update(frame);
+        return ByteBuffer.allocate(frame.length + 1 + Integer.BYTES)
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .put(frame)
+                .put((byte) CHECKSUM_TAG)
+                .putInt((int) crc.getValue())
+                .array();
     }
 
     /** Skips one protobuf field and returns its number. */

@@ -9,7 +9,7 @@ package dev.lockstep.raft.transport.netty;
  * @param sendsRefused envelopes that {@link NettyTransport#send} refused because the peer was
  *     disconnected, its queue was full, memory was short or the frame was too large
  * @param connectionsRefused handshakes that either side refused
- * @param malformed connections closed because of a malformed or unexpected frame
+ * @param malformed connections closed because of corrupt data, or a malformed or unexpected frame
  * @param oversize connections closed because a frame's length exceeded the limit
  * @param handshakeTimeouts connections closed because the handshake timed out
  * @param keepaliveTimeouts connections closed because the peer stopped responding

@@ -5,6 +5,7 @@ import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.FrameDecoder;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
 import dev.lockstep.raft.transport.netty.codec.MessageFormats;
+import dev.lockstep.raft.transport.netty.wire.Wire;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -15,7 +16,10 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Carries connections to a host, frame by frame, and loses those that it is told to. */
+/**
+ * Carries connections to a host, frame by frame, and loses those that it is told to. It removes the
+ * checksums from the handshake, so that the frames are not wrapped in blocks.
+ */
 final class FrameLink implements AutoCloseable {
     private final ServerSocket server = RawPeer.listen();
     private final InetSocketAddress target;
@@ -50,7 +54,10 @@ final class FrameLink implements AutoCloseable {
             HalfOpenLink.run(
                     () -> {
                         try (near) {
-                            far.getInputStream().transferTo(near.getOutputStream());
+                            DataInputStream in = new DataInputStream(far.getInputStream());
+                            near.getOutputStream()
+                                    .write(framed(withoutChecksum(in.readNBytes(in.readInt()))));
+                            in.transferTo(near.getOutputStream());
                         }
                     });
         }
@@ -68,14 +75,24 @@ final class FrameLink implements AutoCloseable {
                 List<Frame> frame = decoder.decode(body, from);
                 if (frame.get(0) instanceof Frame.Hello hello) {
                     from = hello.host().node();
+                    body = withoutChecksum(body);
                 }
                 if (watch.passes(from, frame)) {
-                    byte[] whole = new byte[Integer.BYTES + body.length];
-                    ByteBuffer.wrap(whole).putInt(body.length).put(body);
-                    out.write(whole);
+                    out.write(framed(body));
                 }
             }
         }
+    }
+
+    private static byte[] withoutChecksum(byte[] body) throws IOException {
+        return Wire.Frame.parseFrom(body).toBuilder().clearChecksum().build().toByteArray();
+    }
+
+    private static byte[] framed(byte[] body) {
+        return ByteBuffer.allocate(Integer.BYTES + body.length)
+                .putInt(body.length)
+                .put(body)
+                .array();
     }
 
     @Override

@@ -28,6 +28,9 @@ final class HalfOpenLink implements AutoCloseable {
     /** A connection is closed once it has carried this many bytes in one direction. */
     volatile long maxConnectionBytes = Long.MAX_VALUE;
 
+    /** The offset in each connection of a byte to change; -1 for none. */
+    volatile long changedOffset = -1;
+
     HalfOpenLink(InetSocketAddress target) throws IOException {
         this.target = target;
         server.setReceiveBufferSize(64 * 1024); // what is on its way is to be little
@@ -56,12 +59,26 @@ final class HalfOpenLink implements AutoCloseable {
     }
 
     private void carry(Socket from, Socket to, int number) throws IOException {
+        try {
+            copy(from, to, number);
+        } finally {
+            if (number >= firstAlive) {
+                to.close();
+            }
+        }
+    }
+
+    private void copy(Socket from, Socket to, int number) throws IOException {
         InputStream in = from.getInputStream();
         OutputStream out = to.getOutputStream();
         byte[] bytes = new byte[8192];
         long carried = 0;
         int count = in.read(bytes);
         while (count >= 0) {
+            long changed = changedOffset - carried;
+            if (changed >= 0 && changed < count) {
+                bytes[(int) changed]++;
+            }
             carried += count;
             if (carried > maxConnectionBytes) {
                 from.close();
@@ -72,9 +89,6 @@ final class HalfOpenLink implements AutoCloseable {
             }
             LockSupport.parkNanos(pauseNanos);
             count = in.read(bytes);
-        }
-        if (number >= firstAlive) {
-            to.close();
         }
     }
 

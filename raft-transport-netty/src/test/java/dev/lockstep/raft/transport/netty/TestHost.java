@@ -30,7 +30,7 @@ public final class TestHost implements Transport.Receiver {
     volatile Consumer<Envelope> onReceived = envelope -> {};
 
     /** What this host remembers of its peers. */
-    volatile PeerBoots memory = PeerBoots.NONE;
+    public volatile PeerBoots memory = PeerBoots.NONE;
 
     public final MemoryBudget budget = new MemoryBudget(1L << 30);
     public volatile boolean backlogged;

@@ -80,19 +80,24 @@ abstract class FrameReader extends ChannelInboundHandlerAdapter {
         ByteBuf in = (ByteBuf) message;
         try {
             while (!stopped && in.isReadable()) {
-                if (prefixSeen < prefix.length) {
-                    readPrefix(ctx, in);
-                } else if (body == null) {
-                    readHeader(ctx, in);
-                } else {
-                    readBody(ctx, in, body);
-                }
+                readNext(ctx, in);
             }
         } finally {
             in.release();
             if (memory != null) {
                 memory.set(body == null ? 0 : bodyBytes);
             }
+        }
+    }
+
+    /** Consumes at least one byte, and none beyond the end of the next frame. */
+    void readNext(ChannelHandlerContext ctx, ByteBuf in) {
+        if (prefixSeen < prefix.length) {
+            readPrefix(ctx, in);
+        } else if (body == null) {
+            readHeader(ctx, in);
+        } else {
+            readBody(ctx, in, body);
         }
     }
 

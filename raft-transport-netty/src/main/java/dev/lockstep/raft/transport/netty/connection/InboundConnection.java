@@ -199,16 +199,11 @@ final class InboundConnection extends PeerConnection {
         fragments.reuseArray();
         fragments.chargeTo(host.memory);
         int version = Math.min(hello.maxVersion(), HandshakeValidator.MAX_VERSION);
-        write(
-                ctx,
-                HandshakeFrames.encode(
-                        new Frame.HelloAck(
-                                version,
-                                host.self,
-                                hello.challenge(),
-                                links.addresses(node),
-                                true,
-                                true)));
+        Frame.HelloAck ack =
+                new Frame.HelloAck(
+                        version, host.self, hello.challenge(), links.addresses(node), true, true);
+        write(ctx, checksummed(HandshakeFrames.encode(ack)));
+        startBlocks(ctx);
         ctx.flush();
         idleTimeoutNanos =
                 TimeUnit.MILLISECONDS.toNanos(

@@ -49,7 +49,7 @@ final class OutboundConnection extends PeerConnection {
                         challenge,
                         (int) host.options.keepaliveInterval().toMillis(),
                         host.address);
-        write(ctx, HandshakeFrames.magic(), HandshakeFrames.encode(hello));
+        write(ctx, HandshakeFrames.magic(), checksummed(HandshakeFrames.encode(hello)));
         ctx.flush();
         expectHandshake(ctx);
     }
@@ -98,6 +98,7 @@ final class OutboundConnection extends PeerConnection {
 
     private void onHelloAck(ChannelHandlerContext ctx, Frame.HelloAck ack) {
         answered = true;
+        startBlocks(ctx);
         Fault fault = verifyCertificate(ctx, ack.host());
         if (fault == null) {
             fault = host.handshake.faultOf(ack, challenge, peer, remote(ctx.channel()));

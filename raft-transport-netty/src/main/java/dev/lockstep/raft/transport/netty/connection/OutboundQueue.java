@@ -6,6 +6,7 @@ import dev.lockstep.raft.spi.Lane;
 import dev.lockstep.raft.spi.LinkDelay;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.transport.netty.NettyOptions;
+import dev.lockstep.raft.transport.netty.codec.BlockEncoder;
 import dev.lockstep.raft.transport.netty.codec.Continuations;
 import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.FrameEncoder;
@@ -44,7 +45,7 @@ final class OutboundQueue {
     static final int LOG_BYTES_PER_SNAPSHOT_CHUNK = 4 * 1024 * 1024;
 
     /** A large frame is written in slices, so that keepalive can see its progress. */
-    private static final int SLICE_BYTES = MAX_PENDING_BYTES;
+    private static final int SLICE_BYTES = BlockEncoder.MAX_CONTENT_BYTES;
 
     /** Writing also pauses at this many pending writes, so that small frames coalesce. */
     private static final int MAX_PENDING_WRITES = 4;

@@ -4,8 +4,12 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.transport.netty.codec.BlockDecoder;
+import dev.lockstep.raft.transport.netty.codec.BlockEncoder;
+import dev.lockstep.raft.transport.netty.codec.ChecksumException;
 import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.FrameInput;
+import dev.lockstep.raft.transport.netty.codec.HandshakeChecksum;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
 import dev.lockstep.raft.transport.netty.tls.TlsManager;
@@ -29,7 +33,7 @@ import org.slf4j.Logger;
 
 /**
  * The logic that inbound and outbound connections share: the handshake timeout, peer verification,
- * refusals, and closing on protocol errors.
+ * checksums, refusals, and closing on protocol errors.
  */
 abstract class PeerConnection extends FrameReader {
     private static final Logger LOG = TransportLog.LOG;
@@ -38,6 +42,12 @@ abstract class PeerConnection extends FrameReader {
 
     /** Whether either side refused the handshake, so that its failure is already reported. */
     private boolean refused;
+
+    private boolean firstFrameSeen;
+    private boolean checksumsAgreed;
+
+    /** Null until {@link #startBlocks}, and if either side sends no checksums. */
+    private @Nullable BlockDecoder blocks;
 
     PeerConnection(ConnectionContext host, byte[] prefix) {
         super(prefix, HandshakeFrames.MAX_BYTES);
@@ -65,12 +75,49 @@ abstract class PeerConnection extends FrameReader {
         super.channelRead(ctx, message);
     }
 
+    /** Reads a whole block at a time once blocks have started, which may be within one buffer. */
+    @Override
+    final void readNext(ChannelHandlerContext ctx, ByteBuf in) {
+        if (blocks == null) {
+            super.readNext(ctx, in);
+            return;
+        }
+        try {
+            ByteBuf verified = blocks.read(in);
+            while (!isStopped() && verified.isReadable()) {
+                super.readNext(ctx, verified);
+            }
+        } catch (ChecksumException e) {
+            corrupt(ctx, e);
+        }
+    }
+
+    /** Adds a checksum to a handshake frame, unless TLS already detects altered bytes. */
+    final byte[] checksummed(byte[] frame) {
+        return host.tls == null ? HandshakeChecksum.append(frame) : frame;
+    }
+
+    /** Switches both directions to blocks if that was agreed. Call it right after the HelloAck. */
+    final void startBlocks(ChannelHandlerContext ctx) {
+        if (checksumsAgreed) {
+            blocks = new BlockDecoder();
+            ctx.pipeline().addFirst(new BlockEncoder());
+        }
+    }
+
     @Override
     final void frame(ChannelHandlerContext ctx, FrameInput in) {
         do {
             Frame item;
             try {
+                if (!firstFrameSeen) {
+                    firstFrameSeen = true;
+                    checksumsAgreed = HandshakeChecksum.verify(in) && host.tls == null;
+                }
                 item = host.decoder.next(in, sender());
+            } catch (ChecksumException e) {
+                corrupt(ctx, e);
+                return;
             } catch (IOException | IllegalArgumentException e) {
                 malformed(ctx, String.valueOf(e.getMessage()));
                 return;
@@ -128,8 +175,8 @@ abstract class PeerConnection extends FrameReader {
         stop();
         refused = true;
         host.counters.connectionsRefused.increment();
-        ctx.writeAndFlush(Unpooled.wrappedBuffer(HandshakeFrames.encode(new Frame.Refusal(fault))))
-                .addListener(ChannelFutureListener.CLOSE);
+        byte[] refusal = checksummed(HandshakeFrames.encode(new Frame.Refusal(fault)));
+        ctx.writeAndFlush(Unpooled.wrappedBuffer(refusal)).addListener(ChannelFutureListener.CLOSE);
         host.refusals.report(known, refusalKey(claimed), fault);
     }
 
@@ -162,6 +209,21 @@ abstract class PeerConnection extends FrameReader {
     final void oversize(ChannelHandlerContext ctx, long length, int limit) {
         host.counters.oversize.increment();
         closeOnProtocolError(ctx, "a frame of " + length + " bytes, above the limit of " + limit);
+    }
+
+    private void corrupt(ChannelHandlerContext ctx, ChecksumException cause) {
+        host.counters.malformed.increment();
+        if (host.protocolErrors.tryAcquire()) {
+            LOG.warn(
+                    "{}: received corrupt data from {} at {} ({}), discarded it and closed the "
+                            + "connection. If this repeats, check the network cards and proxies "
+                            + "between the hosts",
+                    host.self.node(),
+                    peer() == null ? "a host" : peer(),
+                    remote(ctx.channel()),
+                    cause.getMessage());
+        }
+        disconnect(ctx);
     }
 
     private void closeOnProtocolError(ChannelHandlerContext ctx, String why) {

@@ -107,6 +107,7 @@ class GoldenBytesTest {
         for (Map.Entry<String, List<Envelope>> run : runs().entrySet()) {
             actual.put(run.getKey(), Line.of(encodeRun(run.getValue())));
         }
+        actual.put("Hello.checksum", Line.of(HandshakeChecksum.append(handshakes().get("Hello"))));
         if (Boolean.getBoolean("lockstep.golden.write")) {
             write(actual);
         }
