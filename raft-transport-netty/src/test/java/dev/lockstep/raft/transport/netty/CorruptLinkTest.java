@@ -1,13 +1,50 @@
 package dev.lockstep.raft.transport.netty;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Envelope;
+import dev.lockstep.raft.transport.netty.codec.Frame;
+import dev.lockstep.raft.transport.netty.codec.HandshakeChecksum;
+import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class CorruptLinkTest extends LeakChecked {
+    @Test
+    void blockThatLostBytesTimesOutAlthoughMoreKeepArriving() throws IOException {
+        NettyOptions impatient =
+                TestNet.FAST
+                        .with()
+                        .keepaliveInterval(Duration.ofMillis(100))
+                        .keepaliveTimeout(Duration.ofMillis(500))
+                        .build();
+        try (TestNet net = new TestNet("n1", "n2")) {
+            TestHost n2 = net.start(Samples.identity("n2", 1), impatient);
+            try (RawPeer n1 = RawPeer.dial(n2.address())) {
+                Frame.Hello hello =
+                        new Frame.Hello(1, 1, Samples.identity("n1", 1), n2.node, 42, 100, null);
+                n1.send(
+                        HandshakeFrames.magic(),
+                        HandshakeChecksum.append(HandshakeFrames.encode(hello)));
+                assertThat(n1.read()).isInstanceOf(Frame.HelloAck.class);
+                n1.send(ByteBuffer.allocate(12).putInt(~100_000).putInt(100_000).array());
+                await().ignoreExceptionsInstanceOf(IOException.class)
+                        .until(
+                                () -> {
+                                    if (n2.counters().keepaliveTimeouts() > 0) {
+                                        return true;
+                                    }
+                                    n1.send(new byte[1]);
+                                    return false;
+                                });
+            }
+        }
+    }
+
     @Test
     void changedEntryIsDiscardedAndANewConnectionCarriesItsRetry() throws IOException {
         Envelope entry = Samples.append("n1", 1, Payload.wrap(new byte[1 << 20]));

@@ -52,7 +52,7 @@ public final class BlockDecoder {
     /** Moves as many bytes as fit, and returns whether the target is full. */
     private static boolean fill(ByteBuffer target, ByteBuf in) {
         int size = Math.min(target.remaining(), in.readableBytes());
-        in.readBytes(target.array(), target.position(), size);
+        in.readBytes(target.array(), target.arrayOffset() + target.position(), size);
         return !target.position(target.position() + size).hasRemaining();
     }
 }

@@ -37,7 +37,9 @@ public final class BlockEncoder extends ChannelOutboundHandlerAdapter {
 
     private ByteBuf header(ChannelHandlerContext ctx, ByteBuf content) {
         int length = content.readableBytes();
-        assert length <= MAX_CONTENT_BYTES : "a write of " + length + " bytes exceeds a block";
+        if (length > MAX_CONTENT_BYTES) {
+            throw new IllegalArgumentException("a write of " + length + " bytes exceeds a block");
+        }
         crc.update(content.nioBuffer());
         return ctx.alloc()
                 .ioBuffer(HEADER_BYTES)

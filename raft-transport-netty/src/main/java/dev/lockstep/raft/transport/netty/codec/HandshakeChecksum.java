@@ -34,15 +34,20 @@ public final class HandshakeChecksum {
      * Verifies the checksum of an unread frame, and leaves the frame unread.
      *
      * @return whether the frame has a checksum
-     * @throws ChecksumException if the checksum is wrong
+     * @throws ChecksumException if the checksum is wrong, or if another field has taken its place
      * @throws IOException if the frame is malformed
      */
     public static boolean verify(FrameInput frame) throws IOException {
         int length = frame.limit();
+        int fields = 0;
         int tag = frame.readTag();
         while (tag != 0 && tag != TAG) {
+            fields++;
             frame.skipField();
             tag = frame.readTag();
+        }
+        if (tag != TAG && fields > 1) {
+            throw new ChecksumException("an unknown field in place of the handshake checksum");
         }
         if (tag == TAG
                 && frame.rest().readFixed32() != checksum(frame.array(), 0, length - FIELD_BYTES)) {

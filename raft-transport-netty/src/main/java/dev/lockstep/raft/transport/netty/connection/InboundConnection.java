@@ -248,8 +248,10 @@ final class InboundConnection extends PeerConnection {
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
-        lastReadNanos = System.nanoTime();
         super.channelRead(ctx, message);
+        if (readMadeProgress()) {
+            lastReadNanos = System.nanoTime();
+        }
         if (peer != null) {
             throttle.afterRead(ctx.channel());
         }

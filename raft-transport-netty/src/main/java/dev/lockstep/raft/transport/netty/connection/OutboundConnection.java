@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
+import dev.lockstep.raft.transport.netty.platform.TransportLog;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import java.security.SecureRandom;
@@ -123,6 +124,12 @@ final class OutboundConnection extends PeerConnection {
             return;
         }
         host.refusals.forget(refusalKey(peer));
+        if (isUnchecked()) {
+            TransportLog.LOG.info(
+                    "{}: {} sends no checksums, so this connection relies on TCP's. Upgrade it to 0.4 or later",
+                    host.self.node(),
+                    peer);
+        }
         owner.onEstablished(ctx.channel(), ack);
     }
 

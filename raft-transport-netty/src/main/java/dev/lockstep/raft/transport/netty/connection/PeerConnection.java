@@ -45,6 +45,7 @@ abstract class PeerConnection extends FrameReader {
 
     private boolean firstFrameSeen;
     private boolean checksumsAgreed;
+    private boolean readMadeProgress;
 
     /** Null until {@link #startBlocks}, and if either side sends no checksums. */
     private @Nullable BlockDecoder blocks;
@@ -72,7 +73,21 @@ abstract class PeerConnection extends FrameReader {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         host.counters.bytesReceived.add(((ByteBuf) message).readableBytes());
+        readMadeProgress = blocks == null;
         super.channelRead(ctx, message);
+    }
+
+    /**
+     * Returns false if the latest read only added to an incomplete block. A block that has lost
+     * bytes absorbs the heartbeats after it, and may take minutes to fill and fail its checksum.
+     */
+    final boolean readMadeProgress() {
+        return readMadeProgress;
+    }
+
+    /** Returns whether the connection has neither TLS nor checksums. */
+    final boolean isUnchecked() {
+        return host.tls == null && !checksumsAgreed;
     }
 
     /** Reads a whole block at a time once blocks have started, which may be within one buffer. */
@@ -84,6 +99,7 @@ abstract class PeerConnection extends FrameReader {
         }
         try {
             ByteBuf verified = blocks.read(in);
+            readMadeProgress |= verified.isReadable();
             while (!isStopped() && verified.isReadable()) {
                 super.readNext(ctx, verified);
             }
@@ -112,7 +128,7 @@ abstract class PeerConnection extends FrameReader {
             try {
                 if (!firstFrameSeen) {
                     firstFrameSeen = true;
-                    checksumsAgreed = HandshakeChecksum.verify(in) && host.tls == null;
+                    checksumsAgreed = host.tls == null && HandshakeChecksum.verify(in);
                 }
                 item = host.decoder.next(in, sender());
             } catch (ChecksumException e) {
@@ -337,10 +353,10 @@ abstract class PeerConnection extends FrameReader {
         host.loop.schedule(host.guarded(task), delayNanos, TimeUnit.NANOSECONDS);
     }
 
-    /** Writes asynchronously. A failure shows up as a closed connection. */
-    @SuppressWarnings("FutureReturnValueIgnored")
+    /** Writes asynchronously. A failure closes the connection. */
     static void write(ChannelHandlerContext ctx, byte[]... parts) {
-        ctx.write(Unpooled.wrappedBuffer(parts));
+        ctx.write(Unpooled.wrappedBuffer(parts))
+                .addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
     }
 
     /** Closes asynchronously. The handler is notified when the channel becomes inactive. */

@@ -13,11 +13,13 @@ import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.Samples;
 import dev.lockstep.raft.transport.netty.TestHost;
 import dev.lockstep.raft.transport.netty.address.NameLookup;
+import dev.lockstep.raft.transport.netty.codec.BlockEncoder;
 import dev.lockstep.raft.transport.netty.codec.Codec;
 import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -42,6 +44,7 @@ class ChecksumTest extends LeakChecked {
         final TestHost receiver;
         final ConnectionContext host;
         Fault verdict;
+        boolean persistsBoots = true;
 
         End(HostIdentity self) {
             channel.freezeTime();
@@ -49,7 +52,9 @@ class ChecksumTest extends LeakChecked {
             receiver.memory =
                     (peer, then) -> {
                         bootsMet.add(peer);
-                        then.accept(verdict);
+                        if (persistsBoots) {
+                            then.accept(verdict);
+                        }
                     };
             host =
                     new ConnectionContext(
@@ -105,8 +110,8 @@ class ChecksumTest extends LeakChecked {
             for (ByteBuf part = from.channel.readOutbound();
                     part != null;
                     part = from.channel.readOutbound()) {
-                while (part.isReadable()) {
-                    read.writeByte(part.readByte() ^ (carriedBytes++ == changedOffset ? mask : 0));
+                for (byte next : ByteBufUtil.getBytes(part)) {
+                    read.writeByte(next ^ (carriedBytes++ == changedOffset ? mask : 0));
                 }
                 part.release();
             }
@@ -179,12 +184,61 @@ class ChecksumTest extends LeakChecked {
     @Test
     void blockMayArriveInOneReadWithTheHelloAck() {
         try (Link link = Link.intact()) {
+            link.dialer.persistsBoots = false;
             link.carry(link.dialer, link.acceptor);
             link.acceptor.channel.writeOutbound(
                     Unpooled.wrappedBuffer(HandshakeFrames.encode(Frame.Signal.PONG)));
             link.carry(link.acceptor, link.dialer);
             assertThat(link.pongs).isOne();
         }
+    }
+
+    @Test
+    void helloWhoseChecksumHasAChangedTagIsNotUsed() {
+        int tagOffset;
+        try (Link link = Link.intact()) {
+            link.carry(link.dialer, link.acceptor);
+            tagOffset = link.carriedBytes - 5;
+        }
+        for (int mask = 1; mask < 256; mask++) {
+            try (Link link = new Link(tagOffset, mask)) {
+                link.converse();
+                assertThat(link.acceptor.bootsMet).as("mask %d", mask).isEmpty();
+            }
+        }
+    }
+
+    @Test
+    void restOfABlockIsDiscardedAfterAMalformedFrame() {
+        try (Link link = Link.intact()) {
+            link.converse();
+            byte[] emptyFrame = new byte[Integer.BYTES];
+            link.dialer.channel.writeOutbound(Unpooled.wrappedBuffer(emptyFrame, ENTRY_FRAME));
+            link.carry(link.dialer, link.acceptor);
+            assertThat(link.acceptor.channel.isOpen()).isFalse();
+            assertThat(link.acceptor.receiver.received).hasSize(1);
+        }
+    }
+
+    @Test
+    void queuedFramesOfEverySizeAroundTheBlockLimitArrive() {
+        try (Link link = Link.intact()) {
+            link.converse();
+            OutboundQueue queue = new OutboundQueue(link.dialer.channel, NettyOptions.defaults());
+            int limit = BlockEncoder.MAX_CONTENT_BYTES;
+            int overhead = new Codec().encode(entryOf(limit)).length - limit;
+            for (int frameBytes = limit - 1; frameBytes <= limit + 1; frameBytes++) {
+                Envelope entry = entryOf(frameBytes - overhead);
+                assertThat(queue.offer(entry)).isTrue();
+                queue.flush();
+                link.carry(link.dialer, link.acceptor);
+                assertThat(link.acceptor.receiver.received).last().isEqualTo(entry);
+            }
+        }
+    }
+
+    private static Envelope entryOf(int payloadBytes) {
+        return Samples.append("n1", 1, Payload.wrap(new byte[payloadBytes]));
     }
 
     @Test
