@@ -32,6 +32,13 @@ final class Connection extends FrameHandler {
     private static final long SILENCE_MILLIS = 5000;
 
     /**
+     * An incomplete frame ends the silence only after this many bytes, because one with a corrupt
+     * length absorbs the host's heartbeats. TLS already delivers large frames in records of this
+     * size.
+     */
+    private static final int PROGRESS_BYTES = 16 << 10;
+
+    /**
      * Just above the longest pause between a router's probes. A spare connection counts against a
      * limit that all processes with this client's address or certificate share.
      */
@@ -56,6 +63,7 @@ final class Connection extends FrameHandler {
     private boolean closed;
     private long lastId;
     private long silentMillis;
+    private long bytesSinceProgress;
     private long sincePingMillis;
     private long unusedMillis;
     private long unsentBytes;
@@ -196,13 +204,23 @@ final class Connection extends FrameHandler {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object bytes) throws Exception {
-        silentMillis = 0;
-        recentBytes += ((ByteBuf) bytes).readableBytes();
+        int size = ((ByteBuf) bytes).readableBytes();
+        recentBytes += size;
+        bytesSinceProgress += size;
+        if (bytesSinceProgress >= PROGRESS_BYTES) {
+            recordProgress();
+        }
         super.channelRead(context, bytes);
+    }
+
+    private void recordProgress() {
+        silentMillis = 0;
+        bytesSinceProgress = 0;
     }
 
     @Override
     protected void received(long id, ByteBuf body) throws IOException {
+        recordProgress();
         Response response = Response.read(body);
         if (ready) {
             Consumer<Response> handler = pending.remove(id);

@@ -1,0 +1,92 @@
+package dev.lockstep.raft.client.routing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.client.wire.Request;
+import dev.lockstep.raft.client.wire.Response;
+import dev.lockstep.raft.model.ClusterId;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class ConnectionTest {
+    private static final ClientSettings SETTINGS =
+            new ClientSettings(
+                    new ClusterId("test"),
+                    List.of(),
+                    null,
+                    true,
+                    new Request.Hello(1, ""),
+                    Duration.ofMinutes(1));
+
+    private final Connection connection = new Connection(null, SETTINGS, null, null, null);
+    private final EmbeddedChannel channel = new EmbeddedChannel(connection);
+    private final List<Response> responses = new ArrayList<>();
+
+    private static ByteBuf frame(Response response) {
+        ByteBuf body = Unpooled.buffer().writeLong(0);
+        response.writeTo(body);
+        CRC32C crc = new CRC32C();
+        crc.update(body.nioBuffer());
+        return Unpooled.buffer()
+                .writeInt(body.readableBytes())
+                .writeInt((int) crc.getValue())
+                .writeBytes(body);
+    }
+
+    private static ByteBuf heartbeat() {
+        return frame(new Response.Done());
+    }
+
+    private void receiveEachSecond(int seconds, Supplier<ByteBuf> bytes) {
+        for (int i = 0; i < seconds; i++) {
+            channel.writeInbound(bytes.get());
+            connection.tick(1000);
+        }
+    }
+
+    @BeforeEach
+    void connectAndAwaitAResponse() {
+        channel.writeInbound(
+                frame(new Response.Welcome(1, 1, SETTINGS.cluster(), NodeId.of("n1"), 1 << 20)),
+                heartbeat());
+        connection.send(new Request.Ping(), responses::add);
+    }
+
+    @AfterEach
+    void close() {
+        channel.finishAndReleaseAll();
+    }
+
+    @Test
+    void heartbeatsKeepTheConnectionOpen() {
+        receiveEachSecond(20, ConnectionTest::heartbeat);
+        assertThat(connection.isClosed()).isFalse();
+    }
+
+    @Test
+    void largeResponseMayArriveSlowly() {
+        channel.writeInbound(Unpooled.copyInt(1 << 24, 0));
+        receiveEachSecond(20, () -> Unpooled.wrappedBuffer(new byte[4096]));
+        assertThat(connection.isClosed()).isFalse();
+    }
+
+    @Test
+    void frameWithACorruptLengthTimesOutAlthoughItAbsorbsHeartbeats() {
+        channel.writeInbound(heartbeat().setByte(0, 1).writeZero(100_000));
+        receiveEachSecond(5, ConnectionTest::heartbeat);
+        assertThat(connection.isClosed()).isTrue();
+        assertThat(((Response.Failure) responses.get(0)).cause())
+                .isInstanceOf(OutcomeUnknown.class);
+    }
+}
