@@ -197,7 +197,7 @@ public final class RaftClient implements AutoCloseable {
                                     seeds,
                                     loadTls(),
                                     plaintext,
-                                    new Request.Hello(FrameHandler.VERSION, token),
+                                    new Request.Hello(FrameHandler.MAX_VERSION, token),
                                     timeout),
                             callbacks));
         }

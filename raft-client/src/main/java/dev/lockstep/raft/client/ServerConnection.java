@@ -89,8 +89,8 @@ final class ServerConnection extends FrameHandler {
         write(
                 0,
                 new Response.Welcome(
-                        VERSION,
-                        VERSION,
+                        MIN_VERSION,
+                        MAX_VERSION,
                         self.cluster(),
                         self.node(),
                         server.limits().requestBytes()));
@@ -132,11 +132,17 @@ final class ServerConnection extends FrameHandler {
     }
 
     private void greet(Request first) throws IOException {
-        if (!(first instanceof Request.Hello hello) || hello.version() != VERSION) {
+        if (!(first instanceof Request.Hello hello)
+                || hello.version() < MIN_VERSION
+                || hello.version() > MAX_VERSION) {
             throw new NotDone(
                     NotDone.Reason.REFUSED,
-                    "expected a handshake in client protocol version " + VERSION);
+                    "expected a handshake in client protocol version "
+                            + MIN_VERSION
+                            + " to "
+                            + MAX_VERSION);
         }
+        useVersion(hello.version());
         X509Certificate certificate = null;
         if (server.security().needsCertificate()) {
             List<X509Certificate> chain = certificates();

@@ -83,7 +83,7 @@ class GracefulCloseTest {
         cluster.start("n1");
         Address address = Address.parse(cluster.serve("n1", ClientServer.builder()));
         try (Socket socket = new Socket(address.host(), address.port())) {
-            send(socket, 0, new Request.Hello(FrameHandler.VERSION, ""));
+            send(socket, 0, new Request.Hello(FrameHandler.MIN_VERSION, ""));
             receiveUntil(socket, Response.Done.class);
             var closed = CompletableFuture.runAsync(cluster.servers.get("n1")::close);
             receiveUntil(socket, Response.Failure.class);
@@ -103,7 +103,7 @@ class GracefulCloseTest {
         var builder = ClientServer.builder().authorizer((client, group, op) -> allowed.get());
         Address address = Address.parse(cluster.serve("n1", builder));
         try (Socket socket = new Socket(address.host(), address.port())) {
-            send(socket, 0, new Request.Hello(FrameHandler.VERSION, ""));
+            send(socket, 0, new Request.Hello(FrameHandler.MIN_VERSION, ""));
             send(socket, 1, new Request.Describe("g", null));
             receiveUntil(socket, Response.View.class);
             allowed.set(false);

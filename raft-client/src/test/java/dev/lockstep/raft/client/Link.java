@@ -1,21 +1,27 @@
 package dev.lockstep.raft.client;
 
 import dev.lockstep.raft.client.wire.Address;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.ToIntFunction;
 
-/** A TCP relay that can discard responses or requests while its connections stay open. */
+/** A TCP relay that can discard or repeat responses or requests while its connections stay open. */
 final class Link implements AutoCloseable {
     volatile boolean silent;
     volatile boolean dropsRequests;
+
+    /** How often to relay each plaintext frame. Applies to connections that open once it is set. */
+    volatile ToIntFunction<byte[]> frameCopies;
 
     /** Limits the bandwidth of each connection. */
     volatile long pausePerChunkNanos;
@@ -45,6 +51,9 @@ final class Link implements AutoCloseable {
                             try (from;
                                     to) {
                                 to.setTcpNoDelay(true);
+                                while (frameCopies != null) {
+                                    copyFrame(from, to);
+                                }
                                 byte[] bytes = new byte[65_536];
                                 for (int size; (size = from.getInputStream().read(bytes)) > 0; ) {
                                     if (!discard.getAsBoolean()) {
@@ -55,6 +64,16 @@ final class Link implements AutoCloseable {
                             }
                             return null;
                         });
+    }
+
+    private void copyFrame(Socket from, Socket to) throws IOException {
+        DataInputStream in = new DataInputStream(from.getInputStream());
+        int length = in.readInt();
+        byte[] frame = ByteBuffer.allocate(2 * Integer.BYTES + length).putInt(length).array();
+        in.readFully(frame, Integer.BYTES, Integer.BYTES + length);
+        for (int copies = frameCopies.applyAsInt(frame); copies > 0; copies--) {
+            to.getOutputStream().write(frame);
+        }
     }
 
     String address() {

@@ -111,7 +111,7 @@ class ManySubscriptionsTest {
             stalled.setReceiveBufferSize(4096);
             int port = Address.parse(seed).port();
             stalled.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-            send(stalled, 0, new Request.Hello(FrameHandler.VERSION, ""));
+            send(stalled, 0, new Request.Hello(FrameHandler.MIN_VERSION, ""));
             for (int id = 1; id <= 500; id++) {
                 send(stalled, id, new Request.NextEvents("g", "y", index, false));
             }

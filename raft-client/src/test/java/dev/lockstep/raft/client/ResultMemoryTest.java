@@ -297,7 +297,7 @@ class ResultMemoryTest {
         sockets.add(socket);
         socket.setReceiveBufferSize(4096);
         socket.connect(new InetSocketAddress(address.host(), address.port()));
-        socket.getOutputStream().write(frame(0, new Request.Hello(FrameHandler.VERSION, "")));
+        socket.getOutputStream().write(frame(0, new Request.Hello(FrameHandler.MIN_VERSION, "")));
         socket.getOutputStream().write(frame(1, new Request.Describe("g")));
         return socket;
     }

@@ -253,14 +253,16 @@ final class Connection extends FrameHandler {
                             + ", not "
                             + settings.cluster()
                             + ". Check the seeds and the cluster name, which a restore changes");
-        } else if (VERSION < host.minVersion() || VERSION > host.maxVersion()) {
+        } else if (MAX_VERSION < host.minVersion() || MIN_VERSION > host.maxVersion()) {
             refuse(
                     "it supports protocol versions "
                             + host.minVersion()
                             + " to "
                             + host.maxVersion()
                             + ", not "
-                            + VERSION
+                            + MIN_VERSION
+                            + " to "
+                            + MAX_VERSION
                             + ". Upgrade the older side");
         } else if (!isCertified(host)) {
             refuse(
@@ -271,7 +273,9 @@ final class Connection extends FrameHandler {
                             + ". Add either as a subject alternative name");
         } else {
             welcome = host;
-            write(0, settings.hello());
+            int version = Math.min(settings.hello().version(), host.maxVersion());
+            useVersion(version);
+            write(0, new Request.Hello(version, settings.hello().token()));
         }
     }
 

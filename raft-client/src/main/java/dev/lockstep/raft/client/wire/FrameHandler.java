@@ -22,8 +22,11 @@ import org.jspecify.annotations.Nullable;
  * event loop.
  */
 public abstract class FrameHandler extends ByteToMessageDecoder {
-    /** The protocol version. */
-    public static final int VERSION = 1;
+    /** The oldest supported protocol version. */
+    public static final int MIN_VERSION = 1;
+
+    /** The newest supported protocol version. */
+    public static final int MAX_VERSION = 2;
 
     /** The largest handshake frame, and the allowance for everything but data in later frames. */
     public static final int HEADROOM_BYTES = 32 << 10;
@@ -45,6 +48,18 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
     private @Nullable ByteBuf batch;
     private IntConsumer batchMeter = defaultMeter;
     private int nextBatchBytes = MIN_BATCH_BYTES;
+    private boolean numbersFrames;
+    private int framesRead;
+    private int framesWritten;
+
+    /**
+     * Sets the negotiated version. From version 2, each frame's number is added to its checksum,
+     * because a repeated request or a lost response could make a command run twice. The first frame
+     * in each direction has the number 0, so it is valid in every version.
+     */
+    protected final void useVersion(int version) {
+        numbersFrames = version >= 2;
+    }
 
     /** Returns the largest frame that the other end may send now. */
     protected abstract int maxFrameBytes();
@@ -129,8 +144,8 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
                 return;
             }
             int expected = in.skipBytes(Integer.BYTES).readInt();
-            if (checksum(in, in.readerIndex(), length) != expected) {
-                throw new IOException("received a corrupt frame");
+            if (checksum(in, in.readerIndex(), length, framesRead++) != expected) {
+                throw new IOException("received a corrupt frame, or a frame was lost or repeated");
             }
             ByteBuf frame = in.readSlice(length);
             received(frame.readLong(), frame);
@@ -175,20 +190,20 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
         int start = out.writerIndex();
         body.writeTo(out.writeZero(HEADER_BYTES).writeLong(id));
         int length = out.writerIndex() - start - HEADER_BYTES;
-        out.setInt(start, length)
-                .setInt(start + Integer.BYTES, checksum(out, start + HEADER_BYTES, length));
+        int checksum = checksum(out, start + HEADER_BYTES, length, framesWritten++);
+        out.setInt(start, length).setInt(start + Integer.BYTES, checksum);
         if (out.readableBytes() >= BATCH_BYTES) {
             flush();
         }
     }
 
-    private int checksum(ByteBuf buffer, int from, int length) {
+    private int checksum(ByteBuf buffer, int from, int length, int frameNumber) {
         crc.reset();
         crc.update(
                 buffer.nioBufferCount() == 1
                         ? buffer.internalNioBuffer(from, length)
                         : buffer.nioBuffer(from, length));
-        return (int) crc.getValue();
+        return (int) crc.getValue() + (numbersFrames ? frameNumber : 0);
     }
 
     private void flush() {

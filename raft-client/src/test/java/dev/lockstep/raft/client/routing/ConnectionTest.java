@@ -2,6 +2,7 @@ package dev.lockstep.raft.client.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.client.wire.Body;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
 import dev.lockstep.raft.model.ClusterId;
@@ -26,16 +27,16 @@ class ConnectionTest {
                     List.of(),
                     null,
                     true,
-                    new Request.Hello(1, ""),
+                    new Request.Hello(2, ""),
                     Duration.ofMinutes(1));
 
     private final Connection connection = new Connection(null, SETTINGS, null, null, null);
     private final EmbeddedChannel channel = new EmbeddedChannel(connection);
     private final List<Response> responses = new ArrayList<>();
 
-    private static ByteBuf frame(Response response) {
+    private static ByteBuf frame(Body content) {
         ByteBuf body = Unpooled.buffer().writeLong(0);
-        response.writeTo(body);
+        content.writeTo(body);
         CRC32C crc = new CRC32C();
         crc.update(body.nioBuffer());
         return Unpooled.buffer()
@@ -66,6 +67,15 @@ class ConnectionTest {
     @AfterEach
     void close() {
         channel.finishAndReleaseAll();
+    }
+
+    @Test
+    void clientUsesVersionOneWithAnOlderHost() {
+        channel.runPendingTasks();
+        ByteBuf sent = channel.readOutbound();
+        ByteBuf hello = frame(new Request.Hello(1, ""));
+        assertThat(sent.readSlice(hello.readableBytes())).isEqualTo(hello);
+        sent.release();
     }
 
     @Test
