@@ -1,0 +1,89 @@
+package dev.lockstep.raft.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.client.wire.Address;
+import dev.lockstep.raft.client.wire.Request;
+import dev.lockstep.raft.client.wire.Response;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Checks a host against the documented framing of each protocol version. */
+class ProtocolVersionTest {
+    private TestCluster cluster;
+    private Socket socket;
+    private Response.Welcome welcome;
+
+    @BeforeEach
+    void connect(@TempDir Path directory) throws IOException {
+        cluster = new TestCluster(directory);
+        cluster.start("n1");
+        Address address = Address.parse(cluster.serve("n1", ClientServer.builder()));
+        socket = new Socket(address.host(), address.port());
+        socket.setSoTimeout(60_000);
+        welcome = (Response.Welcome) receive(0);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        socket.close();
+        cluster.close();
+    }
+
+    private static int crc(ByteBuf body) {
+        CRC32C crc = new CRC32C();
+        crc.update(body.nioBuffer());
+        return (int) crc.getValue();
+    }
+
+    private void send(long id, Request request, int addend) throws IOException {
+        ByteBuf body = Unpooled.buffer().writeLong(id);
+        request.writeTo(body);
+        ByteBuf frame = Unpooled.copyInt(body.readableBytes(), crc(body) + addend).writeBytes(body);
+        frame.readBytes(socket.getOutputStream(), frame.readableBytes());
+    }
+
+    private Response receive(int addend) throws IOException {
+        DataInputStream in = new DataInputStream(socket.getInputStream());
+        int length = in.readInt();
+        int checksum = in.readInt();
+        ByteBuf body = Unpooled.wrappedBuffer(in.readNBytes(length));
+        assertThat(checksum).isEqualTo(crc(body) + addend);
+        return Response.read(body.skipBytes(Long.BYTES));
+    }
+
+    @Test
+    void hostOffersEveryReleasedVersion() {
+        assertThat(welcome.minVersion()).isEqualTo(1);
+        assertThat(welcome.maxVersion()).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void onlyVersionTwoAddsTheFrameNumberToTheChecksum(int version) throws IOException {
+        send(0, new Request.Hello(version, ""), 0);
+        for (int number = 1; number <= 20; number++) {
+            int addend = version == 2 ? number : 0;
+            assertThat(receive(addend)).isInstanceOfAny(Response.Done.class, Response.View.class);
+            send(number, new Request.Describe("g", null), addend);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 3})
+    void hostRefusesAnUnsupportedVersion(int version) throws IOException {
+        send(0, new Request.Hello(version, ""), 0);
+        assertThat(((Response.Failure) receive(0)).cause()).hasMessageContaining("version 1 to 2");
+    }
+}
