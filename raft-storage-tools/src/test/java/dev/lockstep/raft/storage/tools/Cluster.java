@@ -110,7 +110,10 @@ final class Cluster implements AutoCloseable {
     }
 
     static LogPosition add(RaftGroup group, long number) throws Exception {
-        return position(group.propose(Payload.of(number)).get(30, TimeUnit.SECONDS));
+        Payload response = group.propose(Payload.of(number)).get(30, TimeUnit.SECONDS);
+        // The other two replicas can commit the command, but tests inspect this one's directory.
+        sum(group, ReadLevel.LINEARIZABLE);
+        return position(response);
     }
 
     static LogPosition position(Payload answer) {
