@@ -6,7 +6,6 @@ import static dev.lockstep.raft.client.TestCluster.until;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.GroupClient;
@@ -86,11 +85,7 @@ class FrameOrderTest {
         ClientServer closing = cluster.servers.get("n1");
         var unanswered = group.propose(COMMAND);
         until(injected::get);
-        String second = cluster.serve("n1", ClientServer.builder());
-        until(
-                () ->
-                        second.equals(
-                                cluster.hosts.get("n1").attributes(NodeId.of("n1")).get("client")));
+        cluster.serveOnAnotherPort("n1");
 
         closing.close();
 

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.client;
 
+import static dev.lockstep.raft.client.Frames.send;
 import static dev.lockstep.raft.client.TestCluster.failure;
 import static dev.lockstep.raft.client.TestCluster.seeded;
 import static dev.lockstep.raft.client.TestCluster.until;
@@ -9,14 +10,12 @@ import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.FrameHandler;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
-import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.spi.ReadLevel;
-import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -30,7 +29,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
-import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -67,11 +65,7 @@ class GracefulCloseTest {
         group.propose(X).get();
         cluster.links.get("n1").dropsRequests = true;
         CompletableFuture<Payload> lost = group.propose(X);
-        String second = cluster.serve("n1", ClientServer.builder());
-        until(
-                () ->
-                        second.equals(
-                                cluster.hosts.get("n1").attributes(NodeId.of("n1")).get("client")));
+        cluster.serveOnAnotherPort("n1");
 
         closing.close();
 
@@ -117,19 +111,6 @@ class GracefulCloseTest {
             socket.shutdownOutput();
             closed.get();
         }
-    }
-
-    private static void send(Socket socket, long id, Request request) throws IOException {
-        ByteBuf body = Unpooled.buffer().writeLong(id);
-        request.writeTo(body);
-        CRC32C crc = new CRC32C();
-        crc.update(body.nioBuffer());
-        ByteBuf frame =
-                Unpooled.buffer()
-                        .writeInt(body.readableBytes())
-                        .writeInt((int) crc.getValue())
-                        .writeBytes(body);
-        frame.readBytes(socket.getOutputStream(), frame.readableBytes());
     }
 
     private static <T> T receiveUntil(Socket socket, Class<T> type) throws IOException {

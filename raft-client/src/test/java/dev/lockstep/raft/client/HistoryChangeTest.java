@@ -19,8 +19,6 @@ import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.node.Subscription;
 import dev.lockstep.raft.spi.ReadLevel;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -31,7 +29,6 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -107,12 +104,7 @@ class HistoryChangeTest {
     }
 
     private static Response exchange(Socket socket, long id, Request request) throws IOException {
-        ByteBuf frame = Unpooled.buffer().writeLong(0).writeLong(id);
-        request.writeTo(frame);
-        CRC32C checksum = new CRC32C();
-        checksum.update(frame.nioBuffer(8, frame.writerIndex() - 8));
-        frame.setInt(0, frame.writerIndex() - 8).setInt(4, (int) checksum.getValue());
-        socket.getOutputStream().write(ByteBufUtil.getBytes(frame));
+        Frames.send(socket, id, request);
         Response response = receive(socket);
         while (id != 0 && response instanceof Response.Done) {
             response = receive(socket); // a heartbeat

@@ -20,7 +20,10 @@ final class Link implements AutoCloseable {
     volatile boolean silent;
     volatile boolean dropsRequests;
 
-    /** How often to relay each plaintext frame. Applies to connections that open once it is set. */
+    /**
+     * How often to relay each plaintext frame. Connections that open once it is set ignore the
+     * other settings.
+     */
     volatile ToIntFunction<byte[]> frameCopies;
 
     /** Limits the bandwidth of each connection. */

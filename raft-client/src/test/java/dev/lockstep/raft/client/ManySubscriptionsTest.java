@@ -1,5 +1,6 @@
 package dev.lockstep.raft.client;
 
+import static dev.lockstep.raft.client.Frames.send;
 import static dev.lockstep.raft.client.TestCluster.failure;
 import static dev.lockstep.raft.client.TestCluster.seeded;
 import static dev.lockstep.raft.client.TestCluster.until;
@@ -18,7 +19,6 @@ import dev.lockstep.raft.node.Subscription;
 import dev.lockstep.raft.spi.MemoryUse;
 import dev.lockstep.raft.spi.ResourceUse;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -29,7 +29,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -143,16 +142,6 @@ class ManySubscriptionsTest {
                 return events.page();
             }
         }
-    }
-
-    private static void send(Socket socket, long id, Request request) throws IOException {
-        ByteBuf body = Unpooled.buffer().writeLong(id);
-        request.writeTo(body);
-        CRC32C crc = new CRC32C();
-        crc.update(body.nioBuffer());
-        ByteBuf frame =
-                Unpooled.buffer().writeInt(body.readableBytes()).writeInt((int) crc.getValue());
-        socket.getOutputStream().write(ByteBufUtil.getBytes(frame.writeBytes(body)));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.client;
 
+import static dev.lockstep.raft.client.Frames.crc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.client.wire.Address;
@@ -11,7 +12,6 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
-import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -41,17 +41,8 @@ class ProtocolVersionTest {
         cluster.close();
     }
 
-    private static int crc(ByteBuf body) {
-        CRC32C crc = new CRC32C();
-        crc.update(body.nioBuffer());
-        return (int) crc.getValue();
-    }
-
     private void send(long id, Request request, int addend) throws IOException {
-        ByteBuf body = Unpooled.buffer().writeLong(id);
-        request.writeTo(body);
-        ByteBuf frame = Unpooled.copyInt(body.readableBytes(), crc(body) + addend).writeBytes(body);
-        frame.readBytes(socket.getOutputStream(), frame.readableBytes());
+        socket.getOutputStream().write(Frames.frame(id, request, addend));
     }
 
     private Response receive(int addend) throws IOException {

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.client;
 
+import static dev.lockstep.raft.client.Frames.frame;
 import static dev.lockstep.raft.client.TestCluster.failure;
 import static dev.lockstep.raft.client.TestCluster.seeded;
 import static dev.lockstep.raft.client.TestCluster.until;
@@ -23,9 +24,6 @@ import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.spi.ResultAccount;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -42,7 +40,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
-import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -300,17 +297,5 @@ class ResultMemoryTest {
         socket.getOutputStream().write(frame(0, new Request.Hello(FrameHandler.MIN_VERSION, "")));
         socket.getOutputStream().write(frame(1, new Request.Describe("g")));
         return socket;
-    }
-
-    private static byte[] frame(long id, Request request) {
-        ByteBuf body = Unpooled.buffer().writeLong(id);
-        request.writeTo(body);
-        CRC32C crc = new CRC32C();
-        crc.update(body.nioBuffer());
-        return ByteBufUtil.getBytes(
-                Unpooled.buffer()
-                        .writeInt(body.readableBytes())
-                        .writeInt((int) crc.getValue())
-                        .writeBytes(body));
     }
 }

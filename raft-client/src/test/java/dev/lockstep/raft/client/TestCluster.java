@@ -179,6 +179,12 @@ final class TestCluster implements AutoCloseable {
         return link.address();
     }
 
+    /** Starts a second server, and waits until the host advertises its address. */
+    void serveOnAnotherPort(String node) throws IOException {
+        String address = serve(node, ClientServer.builder());
+        until(() -> address.equals(hosts.get(node).attributes(NodeId.of(node)).get("client")));
+    }
+
     void awaitAddresses() {
         hosts.values()
                 .forEach(

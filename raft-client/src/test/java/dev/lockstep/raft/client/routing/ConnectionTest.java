@@ -2,6 +2,7 @@ package dev.lockstep.raft.client.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.client.Frames;
 import dev.lockstep.raft.client.wire.Body;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
@@ -15,7 +16,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
-import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -35,14 +35,7 @@ class ConnectionTest {
     private final List<Response> responses = new ArrayList<>();
 
     private static ByteBuf frame(Body content) {
-        ByteBuf body = Unpooled.buffer().writeLong(0);
-        content.writeTo(body);
-        CRC32C crc = new CRC32C();
-        crc.update(body.nioBuffer());
-        return Unpooled.buffer()
-                .writeInt(body.readableBytes())
-                .writeInt((int) crc.getValue())
-                .writeBytes(body);
+        return Unpooled.buffer().writeBytes(Frames.frame(0, content));
     }
 
     private static ByteBuf heartbeat() {
