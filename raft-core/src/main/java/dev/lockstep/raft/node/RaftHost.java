@@ -85,7 +85,7 @@ public final class RaftHost implements AutoCloseable {
     public static String libraryVersion() {
         // Not from the manifest, which the module path ignores and a shaded jar replaces.
         // LibraryVersionTest compares this with the build's version.
-        return "0.4.0";
+        return "0.5.0-SNAPSHOT";
     }
 
     /** Returns this host's identity in the current boot. */
