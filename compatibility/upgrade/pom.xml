@@ -17,8 +17,9 @@
     <properties>
         <lockstep.first-release>b7d4f7bca62fde3ffb22ab6492bdccc585b32d3b</lockstep.first-release>
         <lockstep.second-release>4209f61bc6ca237453455b79a8e082df764d04f2</lockstep.second-release>
+        <lockstep.third-release>bdf820fb35c6898de11dfbafb7d292e2e34d5271</lockstep.third-release>
         <!-- The latest release. The harness also upgrades from it. -->
-        <lockstep.released>bdf820fb35c6898de11dfbafb7d292e2e34d5271</lockstep.released>
+        <lockstep.released>ad471f866dbf026047f01997c595489bdcecf2c2</lockstep.released>
         <!-- Whole clusters of processes, which have deadlines to keep. -->
         <lockstep.forks>2</lockstep.forks>
         <!-- Test dependencies only: japicmp's own libraries need not converge. -->
@@ -100,6 +101,7 @@
                     <systemPropertyVariables>
                         <lockstep.first-release>${lockstep.first-release}</lockstep.first-release>
                         <lockstep.second-release>${lockstep.second-release}</lockstep.second-release>
+                        <lockstep.third-release>${lockstep.third-release}</lockstep.third-release>
                         <lockstep.released>${lockstep.released}</lockstep.released>
                         <maven.home>${maven.home}</maven.home>
                         <maven.repo.local>${settings.localRepository}</maven.repo.local>

@@ -36,8 +36,8 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * A JSON state machine whose commands, results and state hold every kind of type that the latest
- * release supports. It may use only that release's API.
+ * A JSON state machine whose commands, results and state hold every kind of type that release 0.3
+ * supports. It may use only that release's API.
  */
 final class Catalog
         extends JsonStateMachine<Catalog.State, Catalog.Change, Catalog.Find, Catalog.Found> {

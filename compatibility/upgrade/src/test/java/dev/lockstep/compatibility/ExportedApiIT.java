@@ -45,7 +45,7 @@ class ExportedApiIT {
     @Test
     void everyPublishedModuleIsGated() throws Exception {
         assertThat(published(Path.of("../..")))
-                .containsAll(published(Release.LATEST.source()))
+                .containsAll(published(Release.FOURTH.source()))
                 .contains("raft-core", "raft-spring-boot-starter")
                 .allSatisfy(
                         name -> {

@@ -36,7 +36,7 @@ class KvDataIT {
     private Path directory;
 
     @ParameterizedTest
-    @EnumSource(names = {"SECOND", "LATEST"})
+    @EnumSource(names = "FIRST", mode = EnumSource.Mode.EXCLUDE)
     void dataDirectoryOpensAfterACrashAndItsBackupRestores(Release release) throws Exception {
         Version released = release.version();
         Version current = Version.current();

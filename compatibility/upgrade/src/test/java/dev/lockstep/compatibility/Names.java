@@ -2,12 +2,27 @@ package dev.lockstep.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /** Extracts names from reference pages and help texts. */
 final class Names {
+    /** The releases whose names are compared. */
+    static final List<Release> RELEASES = List.of(Release.THIRD, Release.FOURTH);
+
     private Names() {}
+
+    /** Returns the names that a file has in any of those releases. */
+    static Set<String> released(String file, String regex) throws Exception {
+        Set<String> names = new TreeSet<>();
+        for (Release release : RELEASES) {
+            names.addAll(in(Files.readString(release.source().resolve(file)), regex));
+        }
+        return names;
+    }
 
     /** Returns the first group of every match, of which there must be at least one. */
     static List<String> in(String text, String regex) {

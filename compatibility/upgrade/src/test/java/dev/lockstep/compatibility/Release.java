@@ -12,7 +12,8 @@ import java.util.stream.Stream;
 enum Release {
     FIRST("lockstep.first-release"),
     SECOND("lockstep.second-release"),
-    LATEST("lockstep.released");
+    THIRD("lockstep.third-release"),
+    FOURTH("lockstep.released");
 
     private final String property;
 

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks that the latest release's keys, metrics, commands and flags still exist. */
+/** Checks that the released keys, metrics, commands and flags still exist. */
 class ReleasedNamesIT {
     private static final String FLAG = "(?<![\\w-])(--?[a-zA-Z][\\w.-]*\\w|-\\w)";
 
@@ -25,15 +25,18 @@ class ReleasedNamesIT {
                     raft-spring-boot-starter/src/main/resources/META-INF/spring-configuration-metadata.json; "name": "([^"]+)"
                     """)
     void keysAndMetricsRemain(String file, String regex) throws Exception {
-        String before = Files.readString(Release.LATEST.source().resolve(file));
         String after = Files.readString(Path.of("../..", file));
-        assertThat(Names.in(after, regex)).containsAll(Names.in(before, regex));
+        assertThat(Names.in(after, regex)).containsAll(Names.released(file, regex));
     }
 
     @Test
     void commandsAndTheirFlagsRemain() throws Exception {
-        List<String> released = commandsAndFlags(Release.LATEST.version());
-        assertThat(released).contains("members_add --learner", "storage_restore --into");
+        List<String> released = new ArrayList<>();
+        for (Release release : Names.RELEASES) {
+            released.addAll(commandsAndFlags(release.version()));
+        }
+        assertThat(released)
+                .contains("members_add --learner", "storage_restore --into", "witness --config");
         assertThat(commandsAndFlags(Version.current())).containsAll(released);
     }
 
@@ -44,8 +47,11 @@ class ReleasedNamesIT {
     })
     void flagsRemain(String artifact, String main) throws Exception {
         Version current = Version.current();
-        String before = current.with(artifact, Release.LATEST.version()).run(main, "--help");
-        assertThat(Names.in(current.run(main, "--help"), FLAG)).containsAll(Names.in(before, FLAG));
+        List<String> flags = Names.in(current.run(main, "--help"), FLAG);
+        for (Release release : Names.RELEASES) {
+            String before = current.with(artifact, release.version()).run(main, "--help");
+            assertThat(flags).containsAll(Names.in(before, FLAG));
+        }
     }
 
     /** The completion script has one function for each command, which lists its flags. */

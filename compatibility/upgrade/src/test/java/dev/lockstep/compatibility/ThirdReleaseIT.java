@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -12,10 +12,10 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Upgrades a cluster of the latest release that has JSON data, every coordination structure, both
- * quotas and snapshot volumes. The checks share one cluster, because each JVM costs seconds.
+ * Upgrades a cluster of release 0.3 that has JSON data, every coordination structure, both quotas
+ * and snapshot volumes. The checks share one cluster, because each JVM costs seconds.
  */
-class LatestReleaseIT {
+class ThirdReleaseIT {
     private static final String[] NODES = {"n1", "n2", "n3"};
     private static final int GROUPS = 3;
     private static final String SESSION_QUOTA = "Limiting the session results of group catalog";
@@ -42,12 +42,12 @@ class LatestReleaseIT {
 
     @Test
     void dataSurvivesUpgradeRollbackAndRestore() throws Exception {
-        Version released = Release.LATEST.version();
+        Version released = Release.THIRD.version();
         cluster = newCluster("upgraded", NODES);
         cluster.configure(node -> "storage.snapshot-directory=" + volume(node));
         cluster.start(released, NODES);
-        oldClient = cluster.client(released, LatestClient.class);
-        newClient = cluster.client(current, LatestClient.class);
+        oldClient = cluster.client(released, CatalogClient.class);
+        newClient = cluster.client(current, CatalogClient.class);
         structures = new Structures(oldClient, newClient);
         cluster.lockstep("transfer", "n1", "--all-groups");
         create("in-snapshot");
@@ -82,13 +82,13 @@ class LatestReleaseIT {
 
         cluster = newCluster("restored", "n1");
         cluster.restore(current, set, "n1");
-        Program client = cluster.client(current, LatestClient.class);
+        Program client = cluster.client(current, CatalogClient.class);
         backedUp.assertUnchanged(client);
         assertThat(client.ask("list ")).isEqualTo(backedUpNames);
     }
 
     private CoordinationCluster newCluster(String name, String... nodes) throws Exception {
-        var created = new CoordinationCluster(directory, name, LatestHost.class, nodes);
+        var created = new CoordinationCluster(directory, name, CatalogHost.class, nodes);
         created.configure(node -> "memory-bytes=16MiB"); // makes the quotas small
         return created;
     }
@@ -159,8 +159,9 @@ class LatestReleaseIT {
 
     /** A GET changes nothing, and a route that takes POST answers it with 405. */
     private void assertReleasedRoutesExist() throws Exception {
-        Path page = Release.LATEST.source().resolve("docs/reference/admin-api.md");
-        List<String> routes = Names.in(Files.readString(page), "`(?:GET|POST) (/v1/[\\w/-]+)`");
+        Set<String> routes =
+                Names.released("docs/reference/admin-api.md", "`(?:GET|POST) (/v1/[\\w/-]+)`");
+        assertThat(routes).contains("/v1/cluster", "/v1/latches/delete");
         for (String route : routes) {
             assertThat(cluster.get("n1", route).statusCode()).as(route).isNotEqualTo(404);
         }

@@ -29,10 +29,10 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Adds to each name the structures that are new in the latest release, and an item of the {@link
- * Catalog}. It may use only that release's API.
+ * Adds to each name the structures that are new in release 0.3, and an item of the {@link Catalog}.
+ * It may use only that release's API.
  */
-final class LatestClient extends CoordinationClient {
+final class CatalogClient extends CoordinationClient {
     private static final Duration REFILL = Duration.ofDays(31);
     private static final int FILL_BYTES = 64 * 1024;
 
@@ -42,13 +42,13 @@ final class LatestClient extends CoordinationClient {
 
     private record Readers(List<Permit> holders, CompletableFuture<Permit> writer) {}
 
-    private LatestClient(RaftClient client) {
+    private CatalogClient(RaftClient client) {
         super(client);
         catalog = client.group(Catalog.GROUP).typed(Catalog.CODECS);
     }
 
     public static void main(String[] arguments) throws IOException {
-        serve(arguments, LatestClient::new);
+        serve(arguments, CatalogClient::new);
     }
 
     @Override
