@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.Storage;
+import dev.lockstep.raft.storage.io.DiskIo;
 import dev.lockstep.raft.storage.io.FileNames;
 import dev.lockstep.raft.storage.io.FileSystemDisk;
 import dev.lockstep.raft.storage.io.IoExecutors;
@@ -58,7 +59,7 @@ public final class FileStorage implements Storage {
     private final long snapshotBytesPerSecond;
 
     private interface DiskOpener {
-        Disk open(Purpose purpose) throws IOException;
+        DiskIo open(Purpose purpose) throws IOException;
     }
 
     /** The reason for an open. */
@@ -71,7 +72,7 @@ public final class FileStorage implements Storage {
     }
 
     private interface VolumeOpener {
-        Disk open(Disk log) throws IOException;
+        DiskIo open(DiskIo log) throws IOException;
     }
 
     private FileStorage(
@@ -130,7 +131,7 @@ public final class FileStorage implements Storage {
 
     static FileStorage on(Disk disk, RandomGenerator random, Executor preparing) {
         return new FileStorage(
-                purpose -> disk,
+                purpose -> DiskAdapters.internal(disk),
                 null,
                 random,
                 IoExecutors.none(preparing),
@@ -162,7 +163,7 @@ public final class FileStorage implements Storage {
 
     /** Like {@link #withSnapshotDirectory}, for storage {@linkplain #on on a simulated disk}. */
     public FileStorage withSnapshotDisk(Disk disk) {
-        return withSnapshots(log -> disk);
+        return withSnapshots(log -> DiskAdapters.internal(disk));
     }
 
     private FileStorage withSnapshots(VolumeOpener volume) {
@@ -295,7 +296,7 @@ public final class FileStorage implements Storage {
         }
     }
 
-    private static boolean sharesSpace(Disk log, Disk volume) {
+    private static boolean sharesSpace(DiskIo log, DiskIo volume) {
         return log instanceof FileSystemDisk first
                 && volume instanceof FileSystemDisk second
                 && first.sharesSpaceWith(second);
@@ -308,8 +309,8 @@ public final class FileStorage implements Storage {
                         ? new LogSizeLimit(LogSizeLimit.DEFAULT_BYTES, segmentBytes, true)
                         : new LogSizeLimit(logBytes, segmentBytes);
         boolean cut = purpose == Purpose.CUT;
-        Disk disk = opener.open(purpose);
-        Disk volume = snapshots == null ? null : snapshots.open(disk);
+        DiskIo disk = opener.open(purpose);
+        DiskIo volume = snapshots == null ? null : snapshots.open(disk);
         SnapshotPlacement placement =
                 new SnapshotPlacement(
                         disk,

@@ -1,5 +1,8 @@
 package dev.lockstep.raft.storage;
 
+import static dev.lockstep.raft.storage.DiskAdapters.exported;
+import static dev.lockstep.raft.storage.DiskAdapters.internal;
+
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
@@ -8,6 +11,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.storage.io.DirectoryLock;
+import dev.lockstep.raft.storage.io.DiskIo;
 import dev.lockstep.raft.storage.io.FileNames;
 import dev.lockstep.raft.storage.io.FileSystemDisk;
 import dev.lockstep.raft.storage.io.UnfinishedOperations;
@@ -68,7 +72,7 @@ public final class StorageInspection {
      *     another format version
      */
     public static @Nullable HostIdentity identity(Disk disk) throws IOException {
-        return IdentityFile.read(disk);
+        return IdentityFile.read(internal(disk));
     }
 
     /**
@@ -79,7 +83,7 @@ public final class StorageInspection {
      *     another format version
      */
     public static List<HostIdentity> peers(Disk disk, ClusterId cluster) throws IOException {
-        return PeersFile.read(disk, cluster).boots();
+        return PeersFile.read(internal(disk), cluster).boots();
     }
 
     /** Returns the fault recorded for every group of the directory, or null if there is none. */
@@ -109,10 +113,11 @@ public final class StorageInspection {
      */
     public static void clearFaults(Disk disk, @Nullable GroupId group) throws IOException {
         FaultFiles faults = faults(disk);
-        IdentityFile.Stored stored = IdentityFile.load(disk);
+        IdentityFile.Stored stored = IdentityFile.load(internal(disk));
         Fault ofDirectory = faults.ofDirectory();
         if (stored != null && ofDirectory != null) {
-            IdentityFile.write(disk, stored.identity().afterClearing(ofDirectory), stored.split());
+            IdentityFile.write(
+                    internal(disk), stored.identity().afterClearing(ofDirectory), stored.split());
         }
         if (group == null) {
             faults.clearAll();
@@ -123,15 +128,15 @@ public final class StorageInspection {
 
     /** Returns the disk of a data directory, for {@link #clearFaults}. */
     public static Disk writableDisk(Path directory) throws IOException {
-        return FileSystemDisk.in(directory.toRealPath());
+        return exported(FileSystemDisk.in(directory.toRealPath()));
     }
 
     /** Returns where the directory's snapshot volume was last used, or null if it has none. */
     public static @Nullable Path snapshotDirectory(Disk disk) throws IOException {
-        IdentityFile.Stored stored = IdentityFile.load(disk);
+        IdentityFile.Stored stored = IdentityFile.load(internal(disk));
         return stored == null || !stored.split()
                 ? null
-                : Path.of(VolumeChecks.link(disk).location());
+                : Path.of(VolumeChecks.link(internal(disk)).location());
     }
 
     /**
@@ -141,7 +146,7 @@ public final class StorageInspection {
      */
     public static void checkSnapshotVolume(Disk disk, HostIdentity host, Disk volume)
             throws IOException {
-        var unused = VolumeChecks.checkPair(disk, host, volume);
+        var unused = VolumeChecks.checkPair(internal(disk), host, internal(volume));
     }
 
     /**
@@ -178,14 +183,14 @@ public final class StorageInspection {
      * the directory has no volume, or is itself a copy.
      */
     public static void passOnSnapshotVolume(Path from, Path to) throws IOException {
-        Disk copy = FileSystemDisk.at(to);
-        HostIdentity host = identity(copy);
-        Path location = snapshotDirectory(copy);
+        DiskIo copy = FileSystemDisk.at(to);
+        HostIdentity host = IdentityFile.read(copy);
+        Path location = snapshotDirectory(exported(copy));
         if (host == null || location == null) {
             return;
         }
-        Disk volume = FileSystemDisk.at(location);
-        checkSnapshotVolume(copy, host, volume);
+        DiskIo volume = FileSystemDisk.at(location);
+        var unused = VolumeChecks.checkPair(copy, host, volume);
         if (VolumeOwnership.owns(FileSystemDisk.at(from), host, volume)) {
             Closeable copyLock = copy.lock();
             try (copyLock) {
@@ -199,8 +204,9 @@ public final class StorageInspection {
 
     /** Returns whether a move of the directory's snapshots was interrupted. */
     public static boolean hasUnfinishedMove(Disk disk) throws IOException {
-        IdentityFile.Stored stored = IdentityFile.load(disk);
-        return stored != null && VolumeChecks.leftoverOfMove(disk, stored.split()) != null;
+        IdentityFile.Stored stored = IdentityFile.load(internal(disk));
+        return stored != null
+                && VolumeChecks.leftoverOfMove(internal(disk), stored.split()) != null;
     }
 
     /**
@@ -224,13 +230,13 @@ public final class StorageInspection {
 
     private static SnapshotMover mover(Path directory) throws IOException {
         return new SnapshotMover(
-                writableDisk(directory),
+                internal(writableDisk(directory)),
                 location -> FileSystemDisk.at(Path.of(location)),
                 new SecureRandom());
     }
 
     private static FaultFiles faults(Disk disk) throws IOException {
-        return new FaultFiles(disk, disk.list());
+        return new FaultFiles(internal(disk), disk.list());
     }
 
     /**
@@ -240,7 +246,7 @@ public final class StorageInspection {
      * @param visitor receives the findings in log order
      */
     public static void walk(Disk disk, UUID host, LogVisitor visitor) throws IOException {
-        new LogWalk(disk, host, visitor).run();
+        new LogWalk(internal(disk), host, visitor).run();
     }
 
     /** Returns the names of the segment files in log order. */

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage;
 
+import static dev.lockstep.raft.storage.DiskAdapters.internal;
 import static dev.lockstep.raft.storage.Samples.GROUP;
 import static dev.lockstep.raft.storage.Samples.entries;
 import static dev.lockstep.raft.storage.Samples.entry;
@@ -55,7 +56,7 @@ class MisplacedBatchTest {
             store.append(entries(GROUP, entry(3, 1, 700)));
             store.sync();
         }
-        segment = Segment.open(disk, 1, host);
+        segment = Segment.open(internal(disk), 1, host);
         bytes = disk.bytes(FIRST);
         walk();
         assertThat(heard.damages).isEmpty();

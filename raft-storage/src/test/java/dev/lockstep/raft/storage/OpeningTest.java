@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage;
 
+import static dev.lockstep.raft.storage.DiskAdapters.internal;
 import static dev.lockstep.raft.storage.Samples.CLUSTER;
 import static dev.lockstep.raft.storage.Samples.GROUP;
 import static dev.lockstep.raft.storage.Samples.NODE;
@@ -363,7 +364,8 @@ class OpeningTest {
         }
         fillThreeSegments();
         IdentityFile.write(
-                disk, new HostIdentity(first.cluster(), first.node(), first.incarnation(), 0, 0));
+                internal(disk),
+                new HostIdentity(first.cluster(), first.node(), first.incarnation(), 0, 0));
         assertRefused(Fault.Code.LOG_CORRUPT, FileNames.IDENTITY, this::open);
     }
 

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage;
 
+import static dev.lockstep.raft.storage.DiskAdapters.internal;
 import static dev.lockstep.raft.storage.Samples.CLUSTER;
 import static dev.lockstep.raft.storage.Samples.GROUP;
 import static dev.lockstep.raft.storage.Samples.NODE;
@@ -75,7 +76,7 @@ class SnapshotVolumeTest {
     }
 
     private SnapshotMover mover(Disk present) throws IOException {
-        return new SnapshotMover(log, location -> present, random);
+        return new SnapshotMover(internal(log), location -> internal(present), random);
     }
 
     @Test
@@ -268,8 +269,9 @@ class SnapshotVolumeTest {
 
     /** The first disk is the log, and the others are volumes named by their index. */
     private void moveAmong(List<CrashDisk> disks, int target) throws IOException {
-        SnapshotMover.Volumes volumes = name -> new Named(disks.get(Integer.parseInt(name)), name);
-        new SnapshotMover(disks.get(0), volumes, random)
+        SnapshotMover.Volumes volumes =
+                name -> internal(new Named(disks.get(Integer.parseInt(name)), name));
+        new SnapshotMover(internal(disks.get(0)), volumes, random)
                 .moveTo(volumes.at(String.valueOf(target)), false);
     }
 
@@ -285,7 +287,7 @@ class SnapshotVolumeTest {
         if (back) {
             mover(volume).moveBack(false);
         } else {
-            mover(volume).moveTo(volume, false);
+            mover(volume).moveTo(internal(volume), false);
         }
     }
 
@@ -295,7 +297,7 @@ class SnapshotVolumeTest {
         CrashDisk before = log.copy();
         CrashDisk second = new CrashDisk();
         move(false);
-        mover(volume).moveTo(second, false);
+        mover(volume).moveTo(internal(second), false);
         mover(second).moveBack(false);
         assertThat(log.list()).isEqualTo(before.list());
         log.list().forEach(name -> assertThat(log.bytes(name)).isEqualTo(before.bytes(name)));
@@ -312,11 +314,14 @@ class SnapshotVolumeTest {
             id = store.replica(GROUP).id();
         }
         CrashDisk fresh = new CrashDisk();
-        assertThatThrownBy(() -> mover(volume).moveTo(fresh, true))
+        assertThatThrownBy(() -> mover(volume).moveTo(internal(fresh), true))
                 .hasMessageContaining("not lost");
-        assertThatThrownBy(() -> new SnapshotMover(oldLog, at -> volume, random).moveBack(true))
+        assertThatThrownBy(
+                        () ->
+                                new SnapshotMover(internal(oldLog), at -> internal(volume), random)
+                                        .moveBack(true))
                 .hasMessageContaining("older copy of the log");
-        mover(fresh).moveTo(fresh, true);
+        mover(fresh).moveTo(internal(fresh), true);
         try (LogStore store = open(log, fresh)) {
             assertThat(store.replica(GROUP).id()).isEqualTo(id);
             assertThat(store.replica(GROUP).snapshot()).isNull();

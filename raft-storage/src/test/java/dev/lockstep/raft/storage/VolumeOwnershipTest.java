@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage;
 
+import static dev.lockstep.raft.storage.DiskAdapters.exported;
 import static dev.lockstep.raft.storage.Samples.CLUSTER;
 import static dev.lockstep.raft.storage.Samples.GROUP;
 import static dev.lockstep.raft.storage.Samples.NODE;
@@ -71,7 +72,7 @@ class VolumeOwnershipTest {
     void moveGivesACopyItsOwnSnapshots() throws IOException {
         Path back = copy(data, "back");
         StorageInspection.moveSnapshots(back, null, false);
-        assertThat(StorageInspection.snapshots(FileSystemDisk.at(back))).hasSize(1);
+        assertThat(StorageInspection.snapshots(exported(FileSystemDisk.at(back)))).hasSize(1);
         Path moved = copy(data, "moved");
         StorageInspection.moveSnapshots(moved, root.resolve("second"), false);
         assertHasState(moved, root.resolve("second"));
@@ -135,7 +136,7 @@ class VolumeOwnershipTest {
     @CsvSource({"1, 1, 0, 0", "0, 0, 1, 0", "1, 0, 1, 1"})
     void newMountOrOwnerDoesNotMakeACopy(int device, int inode, int time, int volumeTime)
             throws IOException {
-        Disk disk = FileSystemDisk.at(volume);
+        FileSystemDisk disk = FileSystemDisk.at(volume);
         VolumeOwner owner = VolumeOwner.read(disk);
         new VolumeOwner(
                         owner.host(),

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.storage;
 
+import static dev.lockstep.raft.storage.DiskAdapters.internal;
+
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -42,7 +44,7 @@ public final class IdentityFuzz {
         byte[] bytes = new byte[200];
         try {
             IdentityFile.write(
-                    disk,
+                    internal(disk),
                     new HostIdentity(
                             new ClusterId("cluster"), NodeId.of("n1"), new UUID(1, 2), 3, 4));
             ByteBuffer read = ByteBuffer.wrap(bytes);

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.storage;
 
+import static dev.lockstep.raft.storage.DiskAdapters.internal;
+
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.GroupId;
@@ -63,7 +65,7 @@ public final class LogFuzz {
                 input.length,
                 FIXED_BYTES,
                 () -> {
-                    IdentityFile.write(disk, new HostIdentity(CLUSTER, NODE, HOST, 1, 7));
+                    IdentityFile.write(internal(disk), new HostIdentity(CLUSTER, NODE, HOST, 1, 7));
                     StorageInspection.walk(disk, HOST, new Reading());
                     open(disk);
                     try {

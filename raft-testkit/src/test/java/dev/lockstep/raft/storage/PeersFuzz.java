@@ -1,5 +1,7 @@
 package dev.lockstep.raft.storage;
 
+import static dev.lockstep.raft.storage.DiskAdapters.internal;
+
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -30,9 +32,9 @@ public final class PeersFuzz {
                 file.length,
                 128 << 10,
                 () -> {
-                    PeerTable table = PeersFile.read(disk, CLUSTER);
+                    PeerTable table = PeersFile.read(internal(disk), CLUSTER);
                     MemoryDisk again = new MemoryDisk();
-                    PeersFile.write(again, table);
+                    PeersFile.write(internal(again), table);
                     if (!Arrays.equals(file, bytes(again))) {
                         throw new AssertionError(table + " is written as other bytes");
                     }
@@ -47,7 +49,7 @@ public final class PeersFuzz {
                         .with(start("a-node-with-a-longer-name", 1L << 40))
                         .with(start("n1", 4));
         try {
-            PeersFile.write(disk, table);
+            PeersFile.write(internal(disk), table);
             return List.of(bytes(disk));
         } catch (IOException e) {
             throw new AssertionError(e);

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.storage.index;
 
 import dev.lockstep.raft.runtime.logging.Loggers;
-import dev.lockstep.raft.storage.Disk;
+import dev.lockstep.raft.storage.io.DiskIo;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -37,9 +37,9 @@ public final class IndexFile implements Closeable {
     private final BitSet used = new BitSet();
 
     /** Null if pages cannot be stored. */
-    private @Nullable Disk disk;
+    private @Nullable DiskIo disk;
 
-    private Disk.@Nullable File file;
+    private DiskIo.@Nullable File file;
     private int freeHeapPages;
     private boolean warned;
 
@@ -49,11 +49,11 @@ public final class IndexFile implements Closeable {
     /**
      * @param disk the directory for the file, or null to keep all pages on the heap
      */
-    public IndexFile(@Nullable Disk disk) {
+    public IndexFile(@Nullable DiskIo disk) {
         this(disk, HEAP_PAGES);
     }
 
-    IndexFile(@Nullable Disk disk, int heapPages) {
+    IndexFile(@Nullable DiskIo disk, int heapPages) {
         this.disk = disk;
         this.freeHeapPages = heapPages;
     }

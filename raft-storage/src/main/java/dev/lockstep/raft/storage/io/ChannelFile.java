@@ -1,6 +1,5 @@
 package dev.lockstep.raft.storage.io;
 
-import dev.lockstep.raft.storage.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
@@ -20,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Large aligned writes use a third channel with direct I/O, if the file system supports it.
  */
-final class ChannelFile implements Disk.File {
+final class ChannelFile implements DiskIo.File {
     private final Path path;
     private final FileChannel writes;
     private volatile FileChannel reads;

@@ -1,12 +1,11 @@
 package dev.lockstep.raft.storage.io;
 
-import dev.lockstep.raft.storage.Disk;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
-/** Adapts a {@link Disk.File} to streams that start at offset 0. */
+/** Adapts a {@link DiskIo.File} to streams that start at offset 0. */
 public final class DiskStreams {
     /** Output is synced at this interval, so that the log's syncs never wait for a whole file. */
     static final int SYNCED_BYTES = 4 << 20;
@@ -14,7 +13,7 @@ public final class DiskStreams {
     private DiskStreams() {}
 
     /** Returns an unbuffered stream. Closing it neither syncs nor closes the file. */
-    public static OutputStream writing(Disk.File file) {
+    public static OutputStream writing(DiskIo.File file) {
         return new OutputStream() {
             private long position;
             private long unsynced;
@@ -38,7 +37,7 @@ public final class DiskStreams {
     }
 
     /** Returns a stream that closes the file when it is closed. */
-    public static InputStream reading(Disk.File file) {
+    public static InputStream reading(DiskIo.File file) {
         return new InputStream() {
             private long position;
 

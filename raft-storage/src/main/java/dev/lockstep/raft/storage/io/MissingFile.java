@@ -1,6 +1,5 @@
 package dev.lockstep.raft.storage.io;
 
-import dev.lockstep.raft.storage.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -9,7 +8,7 @@ import java.nio.ByteBuffer;
  *
  * @param name the file name
  */
-public record MissingFile(String name) implements Disk.File {
+public record MissingFile(String name) implements DiskIo.File {
     @Override
     public long size() {
         return 0;

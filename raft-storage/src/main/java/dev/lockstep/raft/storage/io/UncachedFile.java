@@ -1,6 +1,5 @@
 package dev.lockstep.raft.storage.io;
 
-import dev.lockstep.raft.storage.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -13,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Reads a file with {@code O_DIRECT}, for verification. The page cache would return recently
  * written data intact whatever the disk stored. Not thread-safe.
  */
-final class UncachedFile implements Disk.File {
+final class UncachedFile implements DiskIo.File {
     private static final int MAX_BYTES = 256 << 10;
 
     private final Path path;

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.storage.segment;
 
-import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.format.Blocks;
+import dev.lockstep.raft.storage.io.DiskIo;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadAhead {
     private final Executor executor;
-    private Disk.File file;
+    private DiskIo.File file;
     private long generation;
     private Blocks chunk;
     private Blocks next;
@@ -31,7 +31,7 @@ final class ReadAhead {
      * @param blocks the chunk size
      * @param executor runs the prefetch; the calling thread in simulation
      */
-    ReadAhead(Disk.File file, long generation, int blocks, Executor executor) {
+    ReadAhead(DiskIo.File file, long generation, int blocks, Executor executor) {
         this.file = file;
         this.generation = generation;
         this.chunk = Blocks.direct(blocks);
@@ -40,7 +40,7 @@ final class ReadAhead {
     }
 
     /** Switches to another file. */
-    void on(Disk.File other, long itsGeneration) {
+    void on(DiskIo.File other, long itsGeneration) {
         discardPrefetch();
         file = other;
         generation = itsGeneration;
@@ -76,7 +76,7 @@ final class ReadAhead {
 
     private void fetch(int from) {
         nextFrom = from;
-        Disk.File source = file;
+        DiskIo.File source = file;
         long written = generation;
         Blocks target = next;
         fetched =

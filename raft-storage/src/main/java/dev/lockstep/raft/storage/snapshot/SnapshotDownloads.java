@@ -5,7 +5,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.spi.SnapshotReader;
-import dev.lockstep.raft.storage.Disk;
+import dev.lockstep.raft.storage.io.DiskIo;
 import dev.lockstep.raft.storage.io.DiskStreams;
 import java.io.Closeable;
 import java.io.IOException;
@@ -28,7 +28,7 @@ final class SnapshotDownloads {
 
     private static final class Download implements Closeable {
         final SnapshotId id;
-        final Disk.File file;
+        final DiskIo.File file;
         final OutputStream out;
         long bytes;
 
@@ -38,7 +38,7 @@ final class SnapshotDownloads {
         /** Null until verification starts. */
         @Nullable SnapshotReader verifier;
 
-        Download(SnapshotId id, Disk.File file) {
+        Download(SnapshotId id, DiskIo.File file) {
             this.id = id;
             this.file = file;
             this.out = DiskStreams.writing(file);

@@ -10,7 +10,7 @@ import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.SnapshotReader;
 import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.SnapshotWriter;
-import dev.lockstep.raft.storage.Disk;
+import dev.lockstep.raft.storage.io.DiskIo;
 import dev.lockstep.raft.storage.io.DiskStreams;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
@@ -33,13 +33,13 @@ import org.slf4j.Logger;
 public final class SnapshotFiles implements SnapshotStore, Closeable {
     private static final Logger LOG = Loggers.of(SnapshotFiles.class);
 
-    private final Disk disk;
+    private final DiskIo disk;
     private final SnapshotSpaceGuard spaceGuard;
     private final SnapshotCatalog catalog;
     private final SnapshotRecovery recovery;
     private final SnapshotDownloads downloads;
 
-    public SnapshotFiles(Disk disk, SnapshotSpaceGuard spaceGuard) throws IOException {
+    public SnapshotFiles(DiskIo disk, SnapshotSpaceGuard spaceGuard) throws IOException {
         this.disk = disk;
         this.spaceGuard = spaceGuard;
         this.catalog = new SnapshotCatalog(disk);
@@ -48,7 +48,7 @@ public final class SnapshotFiles implements SnapshotStore, Closeable {
     }
 
     /** Deletes temporary files left by an earlier process. */
-    public static void removeUnfinished(Disk disk) throws IOException {
+    public static void removeUnfinished(DiskIo disk) throws IOException {
         for (String name : disk.list()) {
             if (SnapshotName.isTemporary(name)) {
                 disk.delete(name);
@@ -61,7 +61,7 @@ public final class SnapshotFiles implements SnapshotStore, Closeable {
      *
      * @param removed the keys of groups whose removal is durable
      */
-    public static void deleteAll(Disk disk, Set<Long> removed) throws IOException {
+    public static void deleteAll(DiskIo disk, Set<Long> removed) throws IOException {
         for (String name : disk.list()) {
             if (SnapshotName.isPublished(name) && removed.contains(SnapshotName.groupKey(name))) {
                 disk.delete(name);
@@ -129,7 +129,7 @@ public final class SnapshotFiles implements SnapshotStore, Closeable {
         long lastBytes = before.isEmpty() ? 0 : before.get(before.size() - 1).bytes();
         try {
             SnapshotId id;
-            try (Disk.File file = catalog.create(tempName);
+            try (DiskIo.File file = catalog.create(tempName);
                     OutputStream out =
                             new BufferedOutputStream(
                                     spaceGuard.watch(
@@ -185,7 +185,7 @@ public final class SnapshotFiles implements SnapshotStore, Closeable {
     @Override
     public Payload read(GroupId group, SnapshotId id, long offset, int maxBytes)
             throws IOException {
-        try (Disk.File file = disk.openToRead(nameOf(group, id))) {
+        try (DiskIo.File file = disk.openToRead(nameOf(group, id))) {
             int count = (int) Math.max(0, Math.min(maxBytes, id.bytes() - offset));
             byte[] bytes = new byte[count];
             int read = file.read(ByteBuffer.wrap(bytes), offset);

@@ -3,7 +3,7 @@ package dev.lockstep.raft.storage.wal;
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.StorageException;
-import dev.lockstep.raft.storage.Disk;
+import dev.lockstep.raft.storage.io.DiskIo;
 import dev.lockstep.raft.storage.io.MemoryShortage;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
  * log writer thread; any thread may check the state.
  */
 final class FailStopGuard {
-    private final Disk disk;
+    private final DiskIo disk;
     private volatile @Nullable Throwable failure;
     private volatile boolean closed;
 
-    FailStopGuard(Disk disk) {
+    FailStopGuard(DiskIo disk) {
         this.disk = disk;
     }
 

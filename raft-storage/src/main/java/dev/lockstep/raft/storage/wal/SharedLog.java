@@ -13,7 +13,6 @@ import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.ReplicaWrite;
 import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.StoredReplica;
-import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.index.CorruptSegments;
 import dev.lockstep.raft.storage.index.EntryIndex;
 import dev.lockstep.raft.storage.index.EntryReader;
@@ -21,6 +20,7 @@ import dev.lockstep.raft.storage.index.RecordEncoder;
 import dev.lockstep.raft.storage.index.ReplicaLog;
 import dev.lockstep.raft.storage.index.Replicas;
 import dev.lockstep.raft.storage.index.WriteValidator;
+import dev.lockstep.raft.storage.io.DiskIo;
 import dev.lockstep.raft.storage.io.IoExecutors;
 import dev.lockstep.raft.storage.meta.CapabilitiesFile;
 import dev.lockstep.raft.storage.meta.FaultFiles;
@@ -52,7 +52,7 @@ public final class SharedLog implements LogStore {
     /** Above this size, a second batch costs less than leaving the CPU idle during the first. */
     private static final long BYTES_PER_SYNC = 1 << 20;
 
-    private final Disk disk;
+    private final DiskIo disk;
     private final Closeable lock;
     private final SnapshotPlacement placement;
     private final HostIdentity identity;
@@ -72,7 +72,7 @@ public final class SharedLog implements LogStore {
     private final ReplicaLifecycle lifecycle;
 
     SharedLog(
-            Disk disk,
+            DiskIo disk,
             SnapshotPlacement placement,
             Closeable lock,
             HostIdentity identity,

@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage.index;
 
 import static dev.lockstep.raft.storage.Samples.GROUP;
 import static dev.lockstep.raft.storage.Samples.entry;
+import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -69,9 +70,10 @@ class EntryReaderTest {
                         return file.read(target, position);
                     }
                 };
-        Segment segment = new Segment(new SegmentHeader(1, 7, BLOCKS, new UUID(1, 2)), counting);
+        Segment segment =
+                new Segment(new SegmentHeader(1, 7, BLOCKS, new UUID(1, 2)), internal(counting));
         Segments segments = new Segments(List.of(segment));
-        return new EntryReader(disk, segments).read(KEY, index, 1, Integer.MAX_VALUE);
+        return new EntryReader(internal(disk), segments).read(KEY, index, 1, Integer.MAX_VALUE);
     }
 
     private void assertReads(int expected) throws IOException {

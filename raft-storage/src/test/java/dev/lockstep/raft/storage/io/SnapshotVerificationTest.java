@@ -108,7 +108,7 @@ class SnapshotVerificationTest {
         Path inMemory = Path.of("/proc/version");
         assumeTrue(Files.exists(inMemory), "no file that can't be read past the cache");
         Files.createSymbolicLink(directory.resolve("snapshot"), inMemory);
-        try (Disk.File cached = FileSystemDisk.in(directory).openToProve("snapshot")) {
+        try (DiskIo.File cached = FileSystemDisk.in(directory).openToProve("snapshot")) {
             assertThat(cached.read(ByteBuffer.allocate(9), 0)).isEqualTo(9);
         }
         Path identity = Files.write(directory.resolve(FileNames.IDENTITY), new byte[100]);

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.segment;
 
+import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.storage.CrashDisk;
@@ -34,7 +35,8 @@ class SegmentReaderTest {
 
     private Segment segment(long sequence) throws IOException {
         long offset = (long) UNREADABLE * Blocks.BYTES;
-        return Segment.open(new UnreadableDisk(disk, FileNames.segment(1), offset), sequence, HOST);
+        return Segment.open(
+                internal(new UnreadableDisk(disk, FileNames.segment(1), offset)), sequence, HOST);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.segment;
 
+import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.storage.CrashDisk;
@@ -24,7 +25,8 @@ class SegmentsTest {
     private Segment segment(int sequence, int blocksLeft) throws IOException {
         Disk.File file = disk.create(FileNames.segment(sequence));
         file.write(ByteBuffer.allocate(blocksLeft * Blocks.BYTES), 0);
-        return new Segment(new SegmentHeader(sequence, sequence, 32, new UUID(1, 1)), file);
+        return new Segment(
+                new SegmentHeader(sequence, sequence, 32, new UUID(1, 1)), internal(file));
     }
 
     private boolean isOpen(int sequence) {

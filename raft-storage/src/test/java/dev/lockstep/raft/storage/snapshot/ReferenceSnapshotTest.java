@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.snapshot;
 
+import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,7 +22,7 @@ class ReferenceSnapshotTest {
     private static final LogPosition AT = new LogPosition(2, 9);
 
     private final CrashDisk disk = new CrashDisk();
-    private final SnapshotFiles files = new SnapshotFiles(disk, room(disk));
+    private final SnapshotFiles files = new SnapshotFiles(internal(disk), room(disk));
 
     ReferenceSnapshotTest() throws IOException {}
 
@@ -60,7 +61,7 @@ class ReferenceSnapshotTest {
 
     @Test
     void fetchedReferenceSnapshotIsNotPublished() throws IOException {
-        SnapshotFiles others = new SnapshotFiles(new CrashDisk(), room(disk));
+        SnapshotFiles others = new SnapshotFiles(internal(new CrashDisk()), room(disk));
         SnapshotId id = write(others, true);
         Payload bytes = others.read(Samples.GROUP, id, 0, (int) id.bytes());
         files.receive(Samples.GROUP, id, 0, bytes);
@@ -70,6 +71,6 @@ class ReferenceSnapshotTest {
     }
 
     private static SnapshotSpaceGuard room(Disk disk) {
-        return new SnapshotSpaceGuard(disk, Samples.SMALL_SEGMENT, () -> false);
+        return new SnapshotSpaceGuard(internal(disk), Samples.SMALL_SEGMENT, () -> false);
     }
 }

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.storage.snapshot;
 
 import static dev.lockstep.raft.storage.Samples.GROUP;
+import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -43,7 +44,8 @@ class SnapshotFilesTest {
 
     private static SnapshotFiles on(Disk disk) throws IOException {
         return new SnapshotFiles(
-                disk, new SnapshotSpaceGuard(disk, Samples.SMALL_SEGMENT, () -> false));
+                internal(disk),
+                new SnapshotSpaceGuard(internal(disk), Samples.SMALL_SEGMENT, () -> false));
     }
 
     private static SnapshotMeta meta(LogPosition position) {

@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage.snapshot;
 
 import static dev.lockstep.raft.storage.Samples.GROUP;
 import static dev.lockstep.raft.storage.Samples.SMALL_SEGMENT;
+import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -32,8 +33,8 @@ class SnapshotSpaceGuardTest {
     private boolean logIsFull;
     private final SnapshotFiles files =
             new SnapshotFiles(
-                    new Sized(),
-                    new SnapshotSpaceGuard(new Sized(), SMALL_SEGMENT, () -> logIsFull));
+                    internal(new Sized()),
+                    new SnapshotSpaceGuard(internal(new Sized()), SMALL_SEGMENT, () -> logIsFull));
 
     SnapshotSpaceGuardTest() throws IOException {}
 

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.wal;
 
+import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.model.GroupId;
@@ -87,8 +88,8 @@ class AutomaticLimitTest {
     private LogStore open(boolean automatic) throws IOException {
         LogSizeLimit bound = new LogSizeLimit(8L * SEGMENT, SEGMENT, automatic);
         return new LogOpener(
-                        disk,
-                        new SnapshotPlacement(disk, null, true, RateLimiter.of(0)),
+                        internal(disk),
+                        new SnapshotPlacement(internal(disk), null, true, RateLimiter.of(0)),
                         new Random(1),
                         IoExecutors.none(Runnable::run),
                         bound,

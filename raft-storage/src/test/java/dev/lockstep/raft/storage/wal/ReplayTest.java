@@ -4,6 +4,7 @@ import static dev.lockstep.raft.storage.Samples.GROUP;
 import static dev.lockstep.raft.storage.Samples.NODE;
 import static dev.lockstep.raft.storage.Samples.entry;
 import static dev.lockstep.raft.storage.Samples.replica;
+import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -106,11 +107,11 @@ class ReplayTest {
         Recovery recovery =
                 new Recovery(
                         new IndexFile(null),
-                        disk,
+                        internal(disk),
                         NODE,
-                        List.of(Segment.open(disk, 1, identity.incarnation())),
+                        List.of(Segment.open(internal(disk), 1, identity.incarnation())),
                         Runnable::run);
-        SegmentFactory maker = new SegmentFactory(disk, identity.incarnation());
+        SegmentFactory maker = new SegmentFactory(internal(disk), identity.incarnation());
         SegmentSizes sizes = new SegmentSizes(32, 32);
         WalWriter writer =
                 new WalWriter(
@@ -118,7 +119,7 @@ class ReplayTest {
                         new Segments(recovery.used()),
                         new SegmentPreallocator(
                                 maker,
-                                new SpareFiles(disk, sizes),
+                                new SpareFiles(internal(disk), sizes),
                                 sizes,
                                 new Random(1),
                                 Runnable::run),
