@@ -207,7 +207,11 @@ public final class RaftClient implements AutoCloseable {
                 if (tls != null) {
                     return ClientPortTls.forClient(NettyTransport.keySources(tls));
                 }
-                return trusted == null ? null : ClientPortTls.forClient(trusted);
+                if (trusted == null) {
+                    return null;
+                }
+                TlsOptions defaults = TlsOptions.of(trusted, trusted);
+                return ClientPortTls.forAnonymousClient(NettyTransport.keySources(defaults));
             } catch (IOException e) {
                 throw new UncheckedIOException(e.getMessage(), e);
             }

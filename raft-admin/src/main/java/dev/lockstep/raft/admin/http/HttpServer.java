@@ -106,7 +106,7 @@ public final class HttpServer implements AutoCloseable {
                                         kind, key -> new Semaphore(key.maxInFlight)),
                         streams);
         if (tls != null) {
-            long millis = tls.options().reloadInterval().toMillis();
+            long millis = tls.settings().reloadInterval().toMillis();
             var unused =
                     tlsWork.scheduleWithFixedDelay(
                             tls::reload, millis, millis, TimeUnit.MILLISECONDS);

@@ -285,7 +285,7 @@ final class Connection extends FrameHandler {
             return true;
         }
         X509Certificate shown = certificates().get(0);
-        return tls.options().naming().isOf(shown, host.cluster(), host.node())
+        return tls.settings().naming().isOf(shown, host.cluster(), host.node())
                 || HostNames.isValidFor(shown, address.host());
     }
 

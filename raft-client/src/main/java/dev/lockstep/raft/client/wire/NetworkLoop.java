@@ -48,7 +48,7 @@ public final class NetworkLoop implements Executor {
                 Executors.newScheduledThreadPool(2, new DefaultThreadFactory(name + "-tls", true));
         usesTls = tls != null;
         if (tls != null) {
-            long millis = tls.options().reloadInterval().toMillis();
+            long millis = tls.settings().reloadInterval().toMillis();
             var unused =
                     tlsWork.scheduleWithFixedDelay(
                             tls::reload, millis, millis, TimeUnit.MILLISECONDS);

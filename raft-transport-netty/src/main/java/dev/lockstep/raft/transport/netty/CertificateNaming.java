@@ -2,9 +2,8 @@ package dev.lockstep.raft.transport.netty;
 
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.NodeId;
-import java.security.cert.CertificateParsingException;
+import dev.lockstep.raft.transport.netty.tls.AlternativeNames;
 import java.security.cert.X509Certificate;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -42,21 +41,6 @@ public interface CertificateNaming {
      * {@code DNS:n1}. The list is empty if the extension is absent or malformed.
      */
     static List<String> names(X509Certificate certificate) {
-        List<String> names = new ArrayList<>();
-        try {
-            var alternatives = certificate.getSubjectAlternativeNames();
-            if (alternatives != null) {
-                for (List<?> name : alternatives) { // RFC 5280 type, then value
-                    if (name.get(0).equals(2)) {
-                        names.add("DNS:" + name.get(1));
-                    } else if (name.get(0).equals(6)) {
-                        names.add("URI:" + name.get(1));
-                    }
-                }
-            }
-        } catch (CertificateParsingException e) {
-            return List.of();
-        }
-        return names;
+        return AlternativeNames.of(certificate);
     }
 }

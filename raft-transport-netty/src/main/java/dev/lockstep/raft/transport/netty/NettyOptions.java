@@ -1,5 +1,6 @@
 package dev.lockstep.raft.transport.netty;
 
+import dev.lockstep.raft.transport.netty.connection.ConnectionSettings;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -91,6 +92,22 @@ public record NettyOptions(
     /** Returns a builder initialized with these options. */
     public Builder with() {
         return new Builder(this);
+    }
+
+    ConnectionSettings settings() {
+        return new ConnectionSettings(
+                bindAddress,
+                connectTimeout,
+                handshakeTimeout,
+                maxFrameBytes,
+                maxQueuedControlBytes,
+                maxQueuedLogBytes,
+                maxQueuedSnapshotBytes,
+                minBackoff,
+                maxBackoff,
+                keepaliveInterval,
+                keepaliveTimeout,
+                listedPeersOnly);
     }
 
     private static void positive(String option, Duration value) {

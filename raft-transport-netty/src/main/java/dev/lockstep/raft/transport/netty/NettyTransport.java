@@ -14,6 +14,7 @@ import dev.lockstep.raft.transport.netty.platform.Dependencies;
 import dev.lockstep.raft.transport.netty.platform.NettyThreadLocals;
 import dev.lockstep.raft.transport.netty.tls.KeySources;
 import dev.lockstep.raft.transport.netty.tls.TlsManager;
+import dev.lockstep.raft.transport.netty.tls.TlsSettings;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
@@ -147,7 +148,13 @@ public final class NettyTransport implements Transport {
         }
         TransportRuntime started =
                 new TransportRuntime(
-                        identity, explaining(peers), options, receiver, tls, counters, lookup);
+                        identity,
+                        explaining(peers),
+                        options.settings(),
+                        receiver,
+                        tls,
+                        counters,
+                        lookup);
         runtime = started;
         started.listen(lookup);
     }
@@ -167,7 +174,14 @@ public final class NettyTransport implements Transport {
      * applications.
      */
     public static KeySources keySources(TlsOptions tls) {
-        return new KeySources(tls, unwrap(tls.keyStore()), unwrap(tls.trustStore()));
+        return new KeySources(
+                tls.certificate(),
+                tls.privateKey(),
+                tls.trusted(),
+                unwrap(tls.keyStore()),
+                unwrap(tls.trustStore()),
+                new TlsSettings(
+                        tls.protocols(), tls.ciphers(), tls.reloadInterval(), tls.naming()::isOf));
     }
 
     private static KeySources.@Nullable Store unwrap(TlsOptions.@Nullable Store store) {
@@ -291,7 +305,18 @@ public final class NettyTransport implements Transport {
 
     /** Returns the current counter values. */
     public NettyCounters counters() {
-        return counters.read();
+        return new NettyCounters(
+                counters.framesSent.sum(),
+                counters.framesReceived.sum(),
+                counters.bytesReceived.sum(),
+                counters.sendsRefused.sum(),
+                counters.connectionsRefused.sum(),
+                counters.malformed.sum(),
+                counters.oversize.sum(),
+                counters.handshakeTimeouts.sum(),
+                counters.keepaliveTimeouts.sum(),
+                counters.unknownDropped.sum(),
+                counters.receiverFailures.sum());
     }
 
     /** Returns the listening address, with the actual port if port 0 was requested. */

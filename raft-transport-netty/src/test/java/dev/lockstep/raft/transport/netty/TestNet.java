@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.Peers;
+import dev.lockstep.raft.transport.netty.connection.ConnectionSettings;
 import dev.lockstep.raft.transport.netty.tls.KeySources;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
@@ -121,6 +122,10 @@ public final class TestNet implements AutoCloseable {
         hosts.add(host);
         host.transport.start(identity, known, host);
         return host;
+    }
+
+    public static ConnectionSettings settings(NettyOptions options) {
+        return options.settings();
     }
 
     public static KeySources keySources(TlsOptions options) {

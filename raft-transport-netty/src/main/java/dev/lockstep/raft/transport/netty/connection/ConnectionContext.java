@@ -6,7 +6,6 @@ import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.Transport;
-import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.address.ListenAddress;
 import dev.lockstep.raft.transport.netty.codec.FrameDecoder;
 import dev.lockstep.raft.transport.netty.codec.MessageFormats;
@@ -40,7 +39,7 @@ final class ConnectionContext {
 
     private boolean warnedOfLoopback;
 
-    final NettyOptions options;
+    final ConnectionSettings options;
     final Transport.Receiver receiver;
     final EventLoop loop;
     final HandshakeValidator handshake;
@@ -75,7 +74,7 @@ final class ConnectionContext {
             HostIdentity self,
             @Nullable PeerAddress address,
             Set<NodeId> nodes,
-            NettyOptions options,
+            ConnectionSettings options,
             Transport.Receiver receiver,
             EventLoop loop,
             @Nullable TlsManager tls,

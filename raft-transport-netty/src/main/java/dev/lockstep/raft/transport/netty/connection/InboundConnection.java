@@ -5,7 +5,6 @@ import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.FileDescriptors;
 import dev.lockstep.raft.spi.Lane;
-import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
 import dev.lockstep.raft.transport.netty.flow.ReceiveDelay;
@@ -36,7 +35,7 @@ final class InboundConnection extends PeerConnection {
     /** The number of its own keepalive intervals after which a silent peer is presumed dead. */
     private static final int IDLE_INTERVALS = 5;
 
-    /** The largest interval that {@link NettyOptions} allows. */
+    /** The largest interval that {@code NettyOptions} allows. */
     private static final long MAX_INTERVAL_MILLIS = TimeUnit.DAYS.toMillis(1);
 
     private static final byte[] PONG = HandshakeFrames.encode(Frame.Signal.PONG);

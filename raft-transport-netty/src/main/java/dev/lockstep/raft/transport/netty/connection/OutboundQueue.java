@@ -5,7 +5,6 @@ import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.Lane;
 import dev.lockstep.raft.spi.LinkDelay;
 import dev.lockstep.raft.spi.MemoryBudget;
-import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.codec.BlockEncoder;
 import dev.lockstep.raft.transport.netty.codec.Continuations;
 import dev.lockstep.raft.transport.netty.codec.Frame;
@@ -103,13 +102,13 @@ final class OutboundQueue {
      * Creates a queue without a memory budget, for a peer that supports neither fragments nor
      * probes.
      */
-    OutboundQueue(Channel channel, NettyOptions options) {
+    OutboundQueue(Channel channel, ConnectionSettings options) {
         this(channel, options, new MemoryBudget(Long.MAX_VALUE), false, false);
     }
 
     OutboundQueue(
             Channel channel,
-            NettyOptions options,
+            ConnectionSettings options,
             MemoryBudget memory,
             boolean flowControl,
             boolean continuations) {

@@ -7,7 +7,6 @@ import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.Transport;
-import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.address.ExplainingResolver;
 import dev.lockstep.raft.transport.netty.address.ListenAddress;
 import dev.lockstep.raft.transport.netty.address.NameLookup;
@@ -69,7 +68,7 @@ public final class TransportRuntime {
     public TransportRuntime(
             HostIdentity identity,
             Peers peers,
-            NettyOptions options,
+            ConnectionSettings options,
             Transport.Receiver receiver,
             @Nullable TlsManager tls,
             TransportCounters counters,
@@ -128,7 +127,7 @@ public final class TransportRuntime {
 
     /** Returns this host's address, or null if unknown. With a bindAddress the lookup may fail. */
     private static @Nullable PeerAddress resolveOwnAddress(
-            NodeId self, Peers peers, NettyOptions options) throws IOException {
+            NodeId self, Peers peers, ConnectionSettings options) throws IOException {
         try {
             return peers.resolver().resolve(self);
         } catch (IOException e) {
@@ -320,7 +319,7 @@ public final class TransportRuntime {
         return (InetSocketAddress) channel.localAddress();
     }
 
-    private static Bootstrap dialler(NettyOptions options) {
+    private static Bootstrap dialler(ConnectionSettings options) {
         return SocketBackend.client(OutboundQueue.MAX_PENDING_BYTES)
                 .disableResolver() // links resolve names off the event loop
                 .option(ChannelOption.ALLOCATOR, BoundedAllocator.SHARED)

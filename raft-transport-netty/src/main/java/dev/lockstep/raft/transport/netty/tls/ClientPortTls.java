@@ -1,7 +1,6 @@
 package dev.lockstep.raft.transport.netty.tls;
 
 import dev.lockstep.raft.spi.PortCertificates;
-import dev.lockstep.raft.transport.netty.TlsOptions;
 import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
 import io.netty.buffer.ByteBufAllocator;
@@ -35,11 +34,11 @@ public final class ClientPortTls {
     }
 
     private final Loader loader;
-    private final TlsOptions options;
+    private final TlsSettings settings;
     private volatile Loaded current;
 
-    private ClientPortTls(TlsOptions options, Loader loader) throws IOException {
-        this.options = options;
+    private ClientPortTls(TlsSettings settings, Loader loader) throws IOException {
+        this.settings = settings;
         this.loader = loader;
         current = loader.load(null);
     }
@@ -52,11 +51,12 @@ public final class ClientPortTls {
         return withKey(sources, Credentials::dialling);
     }
 
-    /** Creates the credentials of a client that has no certificate. */
-    public static ClientPortTls forClient(Path trustedPem) throws IOException {
-        TlsOptions defaults = TlsOptions.of(trustedPem, trustedPem);
+    /** Creates the credentials of a client that has no certificate and trusts a PEM file. */
+    public static ClientPortTls forAnonymousClient(KeySources sources) throws IOException {
+        Path trustedPem = sources.trusted();
+        TlsSettings settings = sources.settings();
         return new ClientPortTls(
-                defaults,
+                settings,
                 previous -> {
                     try {
                         List<X509Certificate> trusted =
@@ -64,7 +64,7 @@ public final class ClientPortTls {
                         return previous != null && previous.source.equals(trusted)
                                 ? previous
                                 : new Loaded(
-                                        trusted, Credentials.anonymous(trusted, defaults), trusted);
+                                        trusted, Credentials.anonymous(trusted, settings), trusted);
                     } catch (GeneralSecurityException | IOException e) {
                         throw new IOException(trustedPem + " can't be used: " + e, e);
                     }
@@ -73,9 +73,9 @@ public final class ClientPortTls {
 
     private static ClientPortTls withKey(KeySources sources, Function<Credentials, SslContext> side)
             throws IOException {
-        TlsOptions options = sources.options();
+        TlsSettings settings = sources.settings();
         return new ClientPortTls(
-                options,
+                settings,
                 previous -> {
                     KeyMaterial next = KeyMaterial.read(sources);
                     if (previous != null && previous.source.equals(next)) {
@@ -96,14 +96,14 @@ public final class ClientPortTls {
                                     Credentials.of(
                                             next,
                                             next.trusted(),
-                                            options,
+                                            settings,
                                             SslContext.defaultServerProvider())),
                             next.trusted());
                 });
     }
 
-    public TlsOptions options() {
-        return options;
+    public TlsSettings settings() {
+        return settings;
     }
 
     /** Returns the current certificate followed by its issuers; empty if there is none. */

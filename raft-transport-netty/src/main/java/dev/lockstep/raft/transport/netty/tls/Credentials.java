@@ -1,6 +1,5 @@
 package dev.lockstep.raft.transport.netty.tls;
 
-import dev.lockstep.raft.transport.netty.TlsOptions;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.IdentityCipherSuiteFilter;
@@ -20,17 +19,17 @@ record Credentials(SslContext accepting, SslContext dialling, KeyMaterial materi
      * Builds the contexts.
      *
      * @param trusted the certificates that a peer's chain must lead to
-     * @param preferred the provider to use if it supports the options and the keys
+     * @param preferred the provider to use if it supports the settings and the keys
      */
     static Credentials of(
             KeyMaterial material,
             List<X509Certificate> trusted,
-            TlsOptions options,
+            TlsSettings settings,
             SslProvider preferred)
             throws IOException {
         // Netty's BoringSSL binding ignores a choice of TLS 1.3 suites and has no EdDSA.
         SslProvider provider =
-                options.ciphers().isEmpty() && !material.usesEdDsa() ? preferred : SslProvider.JDK;
+                settings.ciphers().isEmpty() && !material.usesEdDsa() ? preferred : SslProvider.JDK;
         X509Certificate[] chain = material.chain().toArray(X509Certificate[]::new);
         SslContextBuilder server =
                 SslContextBuilder.forServer(material.key(), chain).clientAuth(ClientAuth.REQUIRE);
@@ -38,8 +37,8 @@ record Credentials(SslContext accepting, SslContext dialling, KeyMaterial materi
         try {
             PeerTrustManager trust = new PeerTrustManager(trusted.toArray(X509Certificate[]::new));
             return new Credentials(
-                    context(server, trust, options, provider),
-                    context(client, trust, options, provider),
+                    context(server, trust, settings, provider),
+                    context(client, trust, settings, provider),
                     material);
         } catch (GeneralSecurityException e) {
             throw new IOException("The trusted CAs can't be used: " + e.getMessage(), e);
@@ -47,12 +46,12 @@ record Credentials(SslContext accepting, SslContext dialling, KeyMaterial materi
     }
 
     /** Creates the context of a client that has no certificate. */
-    static SslContext anonymous(List<X509Certificate> trusted, TlsOptions options)
+    static SslContext anonymous(List<X509Certificate> trusted, TlsSettings settings)
             throws IOException, GeneralSecurityException {
         return context(
                 client(),
                 new PeerTrustManager(trusted.toArray(X509Certificate[]::new)),
-                options,
+                settings,
                 SslProvider.JDK);
     }
 
@@ -69,15 +68,15 @@ record Credentials(SslContext accepting, SslContext dialling, KeyMaterial materi
     private static SslContext context(
             SslContextBuilder builder,
             PeerTrustManager trust,
-            TlsOptions options,
+            TlsSettings settings,
             SslProvider provider)
             throws IOException {
         SslContext context =
                 builder.sslProvider(provider)
                         .trustManager(trust)
-                        .protocols(options.protocols())
+                        .protocols(settings.protocols())
                         .ciphers(
-                                options.ciphers().isEmpty() ? null : options.ciphers(),
+                                settings.ciphers().isEmpty() ? null : settings.ciphers(),
                                 IdentityCipherSuiteFilter.INSTANCE)
                         .sessionTimeout(1) // a resumed session would skip certificate validation
                         .build();
@@ -86,9 +85,9 @@ record Credentials(SslContext accepting, SslContext dialling, KeyMaterial materi
         } catch (IllegalArgumentException e) {
             throw new IOException(
                     "TLS with protocols "
-                            + options.protocols()
+                            + settings.protocols()
                             + " and ciphers "
-                            + options.ciphers()
+                            + settings.ciphers()
                             + " is not supported: "
                             + e.getMessage(),
                     e);

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.transport.netty.tls;
 
-import dev.lockstep.raft.transport.netty.TlsOptions;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -33,7 +32,6 @@ record KeyMaterial(PrivateKey key, List<X509Certificate> chain, List<X509Certifi
      * @throws IOException if a source is unusable; names it and the reason
      */
     static KeyMaterial read(KeySources sources) throws IOException {
-        TlsOptions options = sources.options();
         Map<Path, byte[]> files = new HashMap<>(); // one version of a file that has several roles
         KeySources.Store keys = sources.keyStore();
         KeySources.Store trust = sources.trustStore();
@@ -42,11 +40,11 @@ record KeyMaterial(PrivateKey key, List<X509Certificate> chain, List<X509Certifi
             KeyPair pair;
             List<X509Certificate> certificates;
             if (keys == null) {
-                certificates = Pem.certificates(bytes(options.certificate(), files));
-                source = options.privateKey().toString();
-                pair = Pem.keyPair(bytes(options.privateKey(), files), certificates);
+                certificates = Pem.certificates(bytes(sources.certificate(), files));
+                source = sources.privateKey().toString();
+                pair = Pem.keyPair(bytes(sources.privateKey(), files), certificates);
             } else {
-                var entry = KeyStores.keyEntry(open(keys, options.certificate(), files), keys);
+                var entry = KeyStores.keyEntry(open(keys, sources.certificate(), files), keys);
                 certificates =
                         Stream.of(entry.getCertificateChain())
                                 .map(X509Certificate.class::cast)
@@ -57,18 +55,18 @@ record KeyMaterial(PrivateKey key, List<X509Certificate> chain, List<X509Certifi
             source =
                     trust != null && trust.loaded != null
                             ? "the KeyStore of trusted CAs"
-                            : options.trusted().toString();
+                            : sources.trusted().toString();
             List<X509Certificate> trusted;
             if (trust == null) {
-                trusted = Pem.certificates(bytes(options.trusted(), files));
+                trusted = Pem.certificates(bytes(sources.trusted(), files));
             } else {
                 boolean sameStore =
                         keys != null
                                 && Objects.equals(keys.loaded, trust.loaded)
-                                && options.trusted().equals(options.certificate());
+                                && sources.trusted().equals(sources.certificate());
                 trusted =
                         KeyStores.trusted(
-                                open(trust, options.trusted(), files),
+                                open(trust, sources.trusted(), files),
                                 sameStore ? chain : List.of());
             }
             return new KeyMaterial(pair.getPrivate(), chain, trusted);
@@ -87,7 +85,7 @@ record KeyMaterial(PrivateKey key, List<X509Certificate> chain, List<X509Certifi
         KeySources.Store keys = sources.keyStore();
         return keys != null && keys.loaded != null
                 ? "the KeyStore"
-                : sources.options().certificate().toString();
+                : sources.certificate().toString();
     }
 
     private static KeyStore open(KeySources.Store store, Path file, Map<Path, byte[]> files)

@@ -1,16 +1,22 @@
 package dev.lockstep.raft.transport.netty.tls;
 
-import dev.lockstep.raft.transport.netty.TlsOptions;
+import java.nio.file.Path;
 import java.security.KeyStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The TLS options together with the key store secrets that {@link TlsOptions.Store} hides.
+ * The contents of the exported {@code TlsOptions}, including the key store secrets that it hides.
  *
  * @param keyStore null if the certificate and key are PEM
  * @param trustStore null if the CAs are PEM
  */
-public record KeySources(TlsOptions options, @Nullable Store keyStore, @Nullable Store trustStore) {
+public record KeySources(
+        Path certificate,
+        Path privateKey,
+        Path trusted,
+        @Nullable Store keyStore,
+        @Nullable Store trustStore,
+        TlsSettings settings) {
     /** How to open a key store. */
     public static final class Store {
         /** Null for a store in a file. */

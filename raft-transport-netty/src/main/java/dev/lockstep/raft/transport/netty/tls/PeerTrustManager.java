@@ -1,6 +1,5 @@
 package dev.lockstep.raft.transport.netty.tls;
 
-import dev.lockstep.raft.transport.netty.CertificateNaming;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
@@ -65,7 +64,7 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
                     "the certificate of "
                             + certificate.getSubjectX500Principal()
                             + " "
-                            + CertificateNaming.names(certificate);
+                            + AlternativeNames.of(certificate);
             if (now.isAfter(certificate.getNotAfter().toInstant())) {
                 return whose + " expired on " + certificate.getNotAfter().toInstant();
             }
@@ -78,7 +77,7 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
         return "the certificate of "
                 + first.getSubjectX500Principal()
                 + " "
-                + CertificateNaming.names(first)
+                + AlternativeNames.of(first)
                 + ", issued by "
                 + first.getIssuerX500Principal()
                 + ", isn't trusted: "

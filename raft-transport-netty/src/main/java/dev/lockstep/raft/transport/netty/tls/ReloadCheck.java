@@ -1,6 +1,5 @@
 package dev.lockstep.raft.transport.netty.tls;
 
-import dev.lockstep.raft.transport.netty.TlsOptions;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.SslContext;
@@ -22,11 +21,11 @@ final class ReloadCheck {
     private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
     private static final String ANY_PURPOSE = "2.5.29.37.0";
 
-    private final TlsOptions options;
+    private final TlsSettings settings;
     private final SslProvider provider;
 
-    ReloadCheck(TlsOptions options, SslProvider provider) {
-        this.options = options;
+    ReloadCheck(TlsSettings settings, SslProvider provider) {
+        this.settings = settings;
         this.provider = provider;
     }
 
@@ -125,7 +124,7 @@ final class ReloadCheck {
 
     /** Trusts the other side's certificate directly, so that only the algorithms are tested. */
     private Credentials pinning(KeyMaterial own, KeyMaterial other) throws IOException {
-        return Credentials.of(own, List.of(other.leaf()), options, provider);
+        return Credentials.of(own, List.of(other.leaf()), settings, provider);
     }
 
     /** Runs a handshake in memory and returns its failure, or null. */

@@ -3,8 +3,6 @@ package dev.lockstep.raft.transport.netty.tls;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.HostIdentity;
-import dev.lockstep.raft.transport.netty.CertificateNaming;
-import dev.lockstep.raft.transport.netty.TlsOptions;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.NotSslRecordException;
@@ -47,7 +45,7 @@ public final class TlsManager {
     private static final Duration WARNING_INTERVAL = Duration.ofDays(1);
 
     private final KeySources sources;
-    private final TlsOptions options;
+    private final TlsSettings settings;
     private final SslProvider provider;
     private final HostIdentity self;
     private final ReentrantLock reloadLock = new ReentrantLock();
@@ -63,7 +61,7 @@ public final class TlsManager {
     public TlsManager(KeySources sources, SslProvider provider, HostIdentity self)
             throws IOException {
         this.sources = sources;
-        this.options = sources.options();
+        this.settings = sources.settings();
         this.provider = provider;
         this.self = self;
         current = credentials(KeyMaterial.read(sources));
@@ -117,7 +115,7 @@ public final class TlsManager {
                             + next.notBefore());
         }
         KeyMaterial previous = current.material();
-        String refusal = new ReloadCheck(options, provider).refusal(previous, next);
+        String refusal = new ReloadCheck(settings, provider).refusal(previous, next);
         if (refusal != null) {
             throw unusable("peers would refuse it: " + refusal);
         }
@@ -134,17 +132,17 @@ public final class TlsManager {
     }
 
     private Credentials credentials(KeyMaterial material) throws IOException {
-        if (!options.naming().isOf(material.leaf(), self.cluster(), self.node())) {
+        if (!settings.naming().isOf(material.leaf(), self.cluster(), self.node())) {
             throw unusable(
                     "its names are "
-                            + CertificateNaming.names(material.leaf())
+                            + AlternativeNames.of(material.leaf())
                             + ", and none of them identifies node "
                             + self.node()
                             + " of cluster "
                             + self.cluster()
                             + ". Issue a certificate that names this node in its subjectAltName");
         }
-        return Credentials.of(material, material.trusted(), options, provider);
+        return Credentials.of(material, material.trusted(), settings, provider);
     }
 
     private IOException unusable(String reason) {
@@ -198,7 +196,7 @@ public final class TlsManager {
     }
 
     public Duration reloadInterval() {
-        return options.reloadInterval();
+        return settings.reloadInterval();
     }
 
     /**
@@ -230,10 +228,10 @@ public final class TlsManager {
                                     .getSession()
                                     .getPeerCertificates()[0];
             shown.checkValidity();
-            if (options.naming().isOf(shown, claimed.cluster(), claimed.node())) {
+            if (settings.naming().isOf(shown, claimed.cluster(), claimed.node())) {
                 return null;
             }
-            reason = "its certificate names " + CertificateNaming.names(shown);
+            reason = "its certificate names " + AlternativeNames.of(shown);
         } catch (SSLPeerUnverifiedException | CertificateException e) {
             reason = String.valueOf(e.getMessage());
         }

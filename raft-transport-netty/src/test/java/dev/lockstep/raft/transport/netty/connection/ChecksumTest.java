@@ -12,6 +12,7 @@ import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.Samples;
 import dev.lockstep.raft.transport.netty.TestHost;
+import dev.lockstep.raft.transport.netty.TestNet;
 import dev.lockstep.raft.transport.netty.address.NameLookup;
 import dev.lockstep.raft.transport.netty.codec.BlockEncoder;
 import dev.lockstep.raft.transport.netty.codec.Codec;
@@ -61,7 +62,7 @@ class ChecksumTest extends LeakChecked {
                             self,
                             null,
                             Set.of(DIALER.node(), ACCEPTOR.node()),
-                            NettyOptions.defaults(),
+                            TestNet.settings(NettyOptions.defaults()),
                             receiver,
                             channel.eventLoop(),
                             null,
@@ -224,7 +225,9 @@ class ChecksumTest extends LeakChecked {
     void queuedFramesOfEverySizeAroundTheBlockLimitArrive() {
         try (Link link = Link.intact()) {
             link.converse();
-            OutboundQueue queue = new OutboundQueue(link.dialer.channel, NettyOptions.defaults());
+            OutboundQueue queue =
+                    new OutboundQueue(
+                            link.dialer.channel, TestNet.settings(NettyOptions.defaults()));
             int limit = BlockEncoder.MAX_CONTENT_BYTES;
             int overhead = new Codec().encode(entryOf(limit)).length - limit;
             for (int frameBytes = limit - 1; frameBytes <= limit + 1; frameBytes++) {

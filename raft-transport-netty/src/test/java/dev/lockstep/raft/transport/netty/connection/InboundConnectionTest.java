@@ -9,6 +9,7 @@ import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.Samples;
 import dev.lockstep.raft.transport.netty.TestHost;
+import dev.lockstep.raft.transport.netty.TestNet;
 import dev.lockstep.raft.transport.netty.address.NameLookup;
 import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
@@ -37,7 +38,7 @@ class InboundConnectionTest extends LeakChecked {
                     n1,
                     null,
                     Set.of(n1.node(), n2.node()),
-                    options,
+                    TestNet.settings(options),
                     new TestHost(n1.node(), NettyTransport.plaintext()),
                     clock.eventLoop(),
                     null,

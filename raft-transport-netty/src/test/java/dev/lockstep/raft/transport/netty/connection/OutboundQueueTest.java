@@ -19,6 +19,7 @@ import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.transport.netty.LeakChecked;
 import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.Samples;
+import dev.lockstep.raft.transport.netty.TestNet;
 import dev.lockstep.raft.transport.netty.codec.Codec;
 import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
@@ -45,6 +46,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class OutboundQueueTest extends LeakChecked {
+    private static final ConnectionSettings DEFAULTS = TestNet.settings(NettyOptions.defaults());
     private final EmbeddedChannel channel = new EmbeddedChannel();
 
     @AfterEach
@@ -58,8 +60,7 @@ class OutboundQueueTest extends LeakChecked {
         Envelope large = Samples.append("n1", 1, Payload.wrap(new byte[1 << 20]));
         List<OutboundQueue> stalled = new ArrayList<>();
         for (int peer = 0; peer < 5; peer++) {
-            OutboundQueue queue =
-                    new OutboundQueue(channel, NettyOptions.defaults(), budget, false, false);
+            OutboundQueue queue = new OutboundQueue(channel, DEFAULTS, budget, false, false);
             stalled.add(queue);
             while (queue.offer(large)) {
                 assertThat(budget.usedBytes()).isLessThan(21 << 20);
@@ -69,8 +70,7 @@ class OutboundQueueTest extends LeakChecked {
         long stalledBytes = budget.usedBytes();
         assertThat(stalledBytes).isGreaterThan(8 << 20);
 
-        OutboundQueue healthy =
-                new OutboundQueue(channel, NettyOptions.defaults(), budget, false, false);
+        OutboundQueue healthy = new OutboundQueue(channel, DEFAULTS, budget, false, false);
         for (int i = 0; i < 3; i++) {
             assertThat(healthy.offer(large)).isTrue();
             assertThat(healthy.offer(HEARTBEAT)).isTrue();
@@ -87,7 +87,7 @@ class OutboundQueueTest extends LeakChecked {
         BoundedAllocator allocator = (BoundedAllocator) BoundedAllocator.forLimit(10 << 20);
         StuckSocket socket = new StuckSocket();
         socket.channel.config().setAllocator(allocator);
-        OutboundQueue queue = new OutboundQueue(socket.channel, NettyOptions.defaults());
+        OutboundQueue queue = new OutboundQueue(socket.channel, DEFAULTS);
         Envelope large = Samples.append("n1", 1, Payload.wrap(new byte[12 << 20]));
         queue.offer(large);
         queue.flush();
@@ -101,7 +101,7 @@ class OutboundQueueTest extends LeakChecked {
     void failedWriteClosesTheConnectionInsteadOfLeavingAGap() {
         StuckSocket socket = new StuckSocket();
         socket.channel.config().setAllocator(BoundedAllocator.forLimit(10 << 20));
-        OutboundQueue queue = new OutboundQueue(socket.channel, NettyOptions.defaults());
+        OutboundQueue queue = new OutboundQueue(socket.channel, DEFAULTS);
         queue.offer(Samples.append("n1", 1, Payload.wrap(new byte[1 << 20])));
         queue.flush();
         socket.given.removeFirst().release();
@@ -112,7 +112,7 @@ class OutboundQueueTest extends LeakChecked {
 
     @Test
     void smallFramesLeaveInOneBufferAndOnlyAtTheFlush() {
-        OutboundQueue queue = new OutboundQueue(channel, NettyOptions.defaults());
+        OutboundQueue queue = new OutboundQueue(channel, DEFAULTS);
         for (int i = 1; i <= 50; i++) {
             assertThat(queue.offer(Samples.append("n1", i, Payload.of(i)))).isTrue();
         }
@@ -124,7 +124,7 @@ class OutboundQueueTest extends LeakChecked {
 
     @Test
     void controlMessagesFlushedTogetherShareAFrame() throws Exception {
-        OutboundQueue queue = new OutboundQueue(channel, NettyOptions.defaults());
+        OutboundQueue queue = new OutboundQueue(channel, DEFAULTS);
         List<Envelope> sent = new ArrayList<>();
         for (int group = 1; group <= 500; group++) {
             sent.add(new Envelope(group, HEARTBEAT.from(), new Heartbeat(group, group, 0)));
@@ -165,12 +165,7 @@ class OutboundQueueTest extends LeakChecked {
     @Test
     void runsOfAnySizeArriveWholeBetweenOtherFramesAndFlushes() throws Exception {
         var queue =
-                new OutboundQueue(
-                        channel,
-                        NettyOptions.defaults(),
-                        new MemoryBudget(Long.MAX_VALUE),
-                        false,
-                        true);
+                new OutboundQueue(channel, DEFAULTS, new MemoryBudget(Long.MAX_VALUE), false, true);
         Random random = new Random(1);
         List<Envelope> sent = new ArrayList<>();
         for (int id = 0; id < 3_000; id++) {
@@ -213,11 +208,7 @@ class OutboundQueueTest extends LeakChecked {
     private List<Envelope> forwardInTwoGroups(boolean continuations) {
         var queue =
                 new OutboundQueue(
-                        channel,
-                        NettyOptions.defaults(),
-                        new MemoryBudget(Long.MAX_VALUE),
-                        false,
-                        continuations);
+                        channel, DEFAULTS, new MemoryBudget(Long.MAX_VALUE), false, continuations);
         List<Envelope> sent = new ArrayList<>();
         for (int id = 0; id < 6; id++) {
             var forward =
@@ -302,7 +293,7 @@ class OutboundQueueTest extends LeakChecked {
     @Test
     void pingGetsItsOwnFrameBetweenUrgentMessages() throws Exception {
         StuckSocket socket = new StuckSocket();
-        OutboundQueue queue = new OutboundQueue(socket.channel, NettyOptions.defaults());
+        OutboundQueue queue = new OutboundQueue(socket.channel, DEFAULTS);
         queue.offer(HEARTBEAT);
         queue.offer(HEARTBEAT);
         long ping = queue.add(HandshakeFrames.encode(Frame.Signal.PING));
@@ -370,7 +361,7 @@ class OutboundQueueTest extends LeakChecked {
 
     @Test
     void discardReleasesBuffers() {
-        OutboundQueue queue = new OutboundQueue(channel, NettyOptions.defaults());
+        OutboundQueue queue = new OutboundQueue(channel, DEFAULTS);
         queue.offer(Samples.append("n1", 1, Payload.of(1)));
         queue.discard(); // the leak check would tell
         queue.flush();
@@ -398,7 +389,7 @@ class OutboundQueueTest extends LeakChecked {
     void pingIsSentAtTheNextTickAfterAnAllocationFailure() {
         Memory memory = new Memory();
         channel.config().setAllocator(memory);
-        OutboundQueue queue = new OutboundQueue(channel, NettyOptions.defaults());
+        OutboundQueue queue = new OutboundQueue(channel, DEFAULTS);
         Keepalive keepalive = new Keepalive(queue, Duration.ofNanos(10));
         memory.isUsedUp = true;
         for (int now = 0; now < 1000; now += 10) {
@@ -455,7 +446,7 @@ class OutboundQueueTest extends LeakChecked {
     @Test
     void pendingWritesToABlockedSocketAreBounded() throws Exception {
         StuckSocket socket = new StuckSocket();
-        OutboundQueue queue = new OutboundQueue(socket.channel, NettyOptions.defaults());
+        OutboundQueue queue = new OutboundQueue(socket.channel, DEFAULTS);
         for (int i = 0; i < 10_000; i++) {
             assertThat(queue.offer(i % 2 == 0 ? HEARTBEAT : log(1000))).isTrue();
             queue.flush();
@@ -485,7 +476,7 @@ class OutboundQueueTest extends LeakChecked {
     @Test
     void theLogGoesBeforeSnapshotsButDoesNotStarveThem() throws Exception {
         StuckSocket socket = new StuckSocket();
-        OutboundQueue queue = new OutboundQueue(socket.channel, NettyOptions.defaults());
+        OutboundQueue queue = new OutboundQueue(socket.channel, DEFAULTS);
         int size = 100_000;
         queue.offer(log(size));
         queue.offer(log(size));
@@ -508,7 +499,7 @@ class OutboundQueueTest extends LeakChecked {
     @Test
     void pingIsQueuedInItsLaneDespiteOtherWaitingFrames() throws Exception {
         StuckSocket socket = new StuckSocket();
-        OutboundQueue queue = new OutboundQueue(socket.channel, NettyOptions.defaults());
+        OutboundQueue queue = new OutboundQueue(socket.channel, DEFAULTS);
         for (int i = 0; i < 1000; i++) {
             queue.offer(log(1000));
         }
@@ -541,13 +532,14 @@ class OutboundQueueTest extends LeakChecked {
                 7, HEARTBEAT.from(), new SnapshotChunk(id, 0, Payload.wrap(new byte[bytes])));
     }
 
-    private static NettyOptions bounds(long control, long log, long snapshot) {
-        return NettyOptions.defaults()
-                .with()
-                .maxQueuedControlBytes(control)
-                .maxQueuedLogBytes(log)
-                .maxQueuedSnapshotBytes(snapshot)
-                .build();
+    private static ConnectionSettings bounds(long control, long log, long snapshot) {
+        return TestNet.settings(
+                NettyOptions.defaults()
+                        .with()
+                        .maxQueuedControlBytes(control)
+                        .maxQueuedLogBytes(log)
+                        .maxQueuedSnapshotBytes(snapshot)
+                        .build());
     }
 
     /** Takes what it is given when it is told to. */

@@ -9,6 +9,7 @@ import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.Samples;
 import dev.lockstep.raft.transport.netty.TestHost;
+import dev.lockstep.raft.transport.netty.TestNet;
 import dev.lockstep.raft.transport.netty.address.NameLookup;
 import dev.lockstep.raft.transport.netty.address.PeerAddressCandidates;
 import io.netty.bootstrap.Bootstrap;
@@ -47,7 +48,7 @@ class PeerLinksTest {
                         n1,
                         PeerAddress.parse("n1=127.0.0.1:7001"),
                         Set.of(n1.node(), N2.node()),
-                        options,
+                        TestNet.settings(options),
                         new TestHost(n1.node(), NettyTransport.plaintext()),
                         loop,
                         null,

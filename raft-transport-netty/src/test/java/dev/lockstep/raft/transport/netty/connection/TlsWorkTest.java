@@ -44,7 +44,7 @@ class TlsWorkTest extends LeakChecked {
                         n1,
                         null,
                         Set.of(NodeId.of("n1")),
-                        NettyOptions.defaults(),
+                        TestNet.settings(NettyOptions.defaults()),
                         new TestHost(n1.node(), unused),
                         accepted.eventLoop(),
                         tls,
