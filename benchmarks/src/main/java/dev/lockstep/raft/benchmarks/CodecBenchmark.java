@@ -24,7 +24,7 @@ import dev.lockstep.raft.transport.netty.WireFrames;
 import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.FrameDecoder;
 import dev.lockstep.raft.transport.netty.codec.FrameEncoder;
-import dev.lockstep.raft.transport.netty.codec.MessageFormats;
+import dev.lockstep.raft.transport.netty.format.MessageFormats;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -15,7 +15,7 @@ import dev.lockstep.raft.testkit.fuzz.Fuzz;
 import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.FrameDecoder;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
-import dev.lockstep.raft.transport.netty.codec.MessageFormats;
+import dev.lockstep.raft.transport.netty.format.MessageFormats;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -12,7 +12,7 @@ import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.FrameEncoder;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
-import dev.lockstep.raft.transport.netty.codec.MessageFormats;
+import dev.lockstep.raft.transport.netty.format.MessageFormats;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

@@ -4,7 +4,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.FrameDecoder;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
-import dev.lockstep.raft.transport.netty.codec.MessageFormats;
+import dev.lockstep.raft.transport.netty.format.MessageFormats;
 import dev.lockstep.raft.transport.netty.wire.Wire;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;

@@ -3,6 +3,8 @@ package dev.lockstep.raft.transport.netty.codec;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Envelope;
+import dev.lockstep.raft.transport.netty.format.FieldWriter;
+import dev.lockstep.raft.transport.netty.format.MessageFormats;
 import dev.lockstep.raft.transport.netty.wire.Wire;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.transport.netty.codec;
 
 import com.google.protobuf.WireFormat;
+import dev.lockstep.raft.transport.netty.format.FrameInput;
 import dev.lockstep.raft.transport.netty.wire.Wire;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,5 +1,5 @@
 /**
- * Converts messages and handshake frames to and from protobuf. An encoder runs on the sending
+ * Encodes and decodes frames, handshakes and checksummed blocks. An encoder runs on the sending
  * thread, under the lock of its queue; the decoder runs on the event loop.
  */
 @NullMarked

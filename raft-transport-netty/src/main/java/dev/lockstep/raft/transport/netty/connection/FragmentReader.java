@@ -1,7 +1,7 @@
 package dev.lockstep.raft.transport.netty.connection;
 
 import dev.lockstep.raft.transport.netty.codec.Frame;
-import dev.lockstep.raft.transport.netty.codec.FrameInput;
+import dev.lockstep.raft.transport.netty.format.FrameInput;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 

@@ -3,7 +3,7 @@ package dev.lockstep.raft.transport.netty.connection;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 import dev.lockstep.raft.transport.netty.codec.FrameEncoder;
-import dev.lockstep.raft.transport.netty.codec.FrameInput;
+import dev.lockstep.raft.transport.netty.format.FrameInput;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;

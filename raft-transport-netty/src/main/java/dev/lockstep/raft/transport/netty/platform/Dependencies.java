@@ -4,7 +4,7 @@ import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.FrameDecoder;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
-import dev.lockstep.raft.transport.netty.codec.MessageFormats;
+import dev.lockstep.raft.transport.netty.format.MessageFormats;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URL;

@@ -22,6 +22,7 @@ import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.transport.netty.RawPeer;
 import dev.lockstep.raft.transport.netty.Samples;
+import dev.lockstep.raft.transport.netty.format.MessageFormats;
 import dev.lockstep.raft.transport.netty.wire.Wire;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;

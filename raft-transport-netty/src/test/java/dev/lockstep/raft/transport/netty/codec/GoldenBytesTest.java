@@ -59,6 +59,7 @@ import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.transport.netty.format.MessageFormats;
 import dev.lockstep.raft.transport.netty.wire.Wire;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.transport.netty.codec;
+package dev.lockstep.raft.transport.netty.format;
 
 import com.google.protobuf.WireFormat;
 import dev.lockstep.raft.model.Payload;

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.transport.netty.codec;
+package dev.lockstep.raft.transport.netty.format;
 
 import dev.lockstep.raft.message.AttributesReply;
 import dev.lockstep.raft.message.RequestAttributes;

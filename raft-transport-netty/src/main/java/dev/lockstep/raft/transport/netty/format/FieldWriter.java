@@ -1,4 +1,4 @@
-package dev.lockstep.raft.transport.netty.codec;
+package dev.lockstep.raft.transport.netty.format;
 
 import com.google.protobuf.WireFormat;
 import dev.lockstep.raft.model.Payload;
@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * the array is full, its bytes go to the target, or are only counted if there is none. One
  * description of a message therefore measures and writes it, and a small message needs one pass.
  */
-final class FieldWriter {
-    static final int STAGED_BYTES = 2048;
+public final class FieldWriter {
+    public static final int STAGED_BYTES = 2048;
 
     /** A tag and a varint. */
     private static final int MAX_FIELD_BYTES = 15;
@@ -35,33 +35,33 @@ final class FieldWriter {
     private @Nullable ByteBuffer target;
 
     /** Starts at an offset in the array, without a target. */
-    void stageAt(int offset) {
+    public void stageAt(int offset) {
         position = offset;
         flushed = 0;
     }
 
     /** Starts writing to a buffer, until {@link #finish}. */
-    void streamTo(ByteBuffer buffer) {
+    public void streamTo(ByteBuffer buffer) {
         stageAt(0);
         target = buffer;
     }
 
-    void finish() {
+    public void finish() {
         flush();
         target = null;
     }
 
     /** Returns the starting offset plus the bytes added since. */
-    long end() {
+    public long end() {
         return flushed + position;
     }
 
     /** Returns whether {@link #staged} holds all that was added. */
-    boolean isStaged() {
+    public boolean isStaged() {
         return flushed == 0;
     }
 
-    byte[] staged() {
+    public byte[] staged() {
         return staged;
     }
 
@@ -77,7 +77,7 @@ final class FieldWriter {
         varint(field, value ? 1 : 0);
     }
 
-    void fixed64(int field, long value) {
+    public void fixed64(int field, long value) {
         if (value != 0) {
             tag(field, WireFormat.WIRETYPE_FIXED64);
             FIXED64.set(staged, position, value);
@@ -93,13 +93,13 @@ final class FieldWriter {
     }
 
     /** Adds the tag and length of a nested message, even an empty one. Its fields follow. */
-    void nested(int field, int size) {
+    public void nested(int field, int size) {
         tag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
         number(size);
     }
 
     /** Adds fields that are already encoded. */
-    void raw(Payload fields) {
+    public void raw(Payload fields) {
         int size = fields.size();
         if (size <= STAGED_BYTES - position) {
             fields.writeTo(stagedView, position, 0, size);
@@ -122,7 +122,7 @@ final class FieldWriter {
         return true;
     }
 
-    static int sizeOfNested(int field, int size) {
+    public static int sizeOfNested(int field, int size) {
         return (field < 16 ? 1 : 2) + sizeOfVarint(size) + size;
     }
 

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.transport.netty.codec;
+package dev.lockstep.raft.transport.netty.format;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
@@ -62,12 +62,12 @@ public final class FrameInput {
         return position;
     }
 
-    void resume(int newPosition, int newLimit) {
+    public void resume(int newPosition, int newLimit) {
         position = newPosition;
         limit = newLimit;
     }
 
-    int limit() {
+    public int limit() {
         return limit;
     }
 
@@ -76,7 +76,7 @@ public final class FrameInput {
     }
 
     /** Returns the next tag, or 0 at the limit. */
-    int readTag() throws IOException {
+    public int readTag() throws IOException {
         if (position == limit) {
             return 0;
         }
@@ -102,14 +102,14 @@ public final class FrameInput {
         throw new IOException("a varint that is truncated or longer than ten bytes");
     }
 
-    long readFixed64() throws IOException {
+    public long readFixed64() throws IOException {
         require(Long.BYTES);
         long value = (long) FIXED64.get(bytes, position);
         position += Long.BYTES;
         return value;
     }
 
-    Payload readPayload() throws IOException {
+    public Payload readPayload() throws IOException {
         int size = readLength();
         int start = position;
         position += size;
@@ -119,7 +119,7 @@ public final class FrameInput {
     }
 
     /** Enters a nested message. Returns the outer limit, for {@link #leave}. */
-    int enter() throws IOException {
+    public int enter() throws IOException {
         int size = readLength();
         int outer = limit;
         limit = position + size;
@@ -127,7 +127,7 @@ public final class FrameInput {
     }
 
     /** Skips the rest of a nested message. */
-    void leave(int outerLimit) {
+    public void leave(int outerLimit) {
         position = limit;
         limit = outerLimit;
     }
@@ -136,7 +136,7 @@ public final class FrameInput {
      * Skips the field whose tag was just read, by protobuf's rules for groups and invalid types. A
      * stray end-group tag is ignored.
      */
-    void skipField() throws IOException {
+    public void skipField() throws IOException {
         position = lastTagAt;
         CodedInputStream rest = rest();
         int tag = rest.readTag();
@@ -147,7 +147,7 @@ public final class FrameInput {
     }
 
     /** Returns the bytes up to the limit for a generated parser, without advancing. */
-    CodedInputStream rest() {
+    public CodedInputStream rest() {
         return CodedInputStream.newInstance(bytes, position, remaining());
     }
 
@@ -183,7 +183,7 @@ public final class FrameInput {
     }
 
     /** Returns a view of the bytes up to the limit, which is valid until the next frame. */
-    ByteBuffer view() {
+    public ByteBuffer view() {
         return ByteBuffer.wrap(bytes, position, remaining());
     }
 

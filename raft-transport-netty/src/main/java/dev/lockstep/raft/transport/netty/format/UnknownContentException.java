@@ -1,4 +1,4 @@
-package dev.lockstep.raft.transport.netty.codec;
+package dev.lockstep.raft.transport.netty.format;
 
 import java.io.IOException;
 
@@ -6,10 +6,10 @@ import java.io.IOException;
  * Signals a well-formed envelope with content from a newer version. The envelope is dropped and the
  * connection stays open.
  */
-final class UnknownContentException extends IOException {
+public final class UnknownContentException extends IOException {
     private static final long serialVersionUID = 1;
 
-    UnknownContentException(String what) {
+    public UnknownContentException(String what) {
         super(what);
     }
 

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.transport.netty.codec;
+package dev.lockstep.raft.transport.netty.format;
 
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.transport.netty.wire.Wire;
@@ -22,7 +22,7 @@ public final class MessageFormats {
     private @Nullable Numbered<?> last;
 
     /** A format and its field number in an envelope. */
-    record Numbered<M extends Message>(int field, Class<M> type, MessageFormat<M> format) {}
+    public record Numbered<M extends Message>(int field, Class<M> type, MessageFormat<M> format) {}
 
     public MessageFormats() {
         HandWrittenFormats.addTo(this);
@@ -34,7 +34,8 @@ public final class MessageFormats {
         StateFormats.addTo(this);
     }
 
-    @SuppressWarnings("unchecked") // add() puts nothing else under the message's class
+    @SuppressWarnings("unchecked")
+    public // add() puts nothing else under the message's class
     Numbered<Message> of(Message message) {
         Numbered<?> found = last;
         if (found == null || found.type() != message.getClass()) {
@@ -48,7 +49,7 @@ public final class MessageFormats {
     }
 
     /** Returns null if this version has no message with that field number. */
-    @Nullable MessageFormat<?> of(int field) {
+    public @Nullable MessageFormat<?> of(int field) {
         return field <= HIGHEST_FIELD ? byField[field] : null;
     }
 

@@ -1,10 +1,10 @@
-package dev.lockstep.raft.transport.netty.codec;
+package dev.lockstep.raft.transport.netty.format;
 
 import dev.lockstep.raft.message.Message;
 import java.io.IOException;
 
 /** Encodes and decodes one message type, with the field numbers of {@code lockstep.proto}. */
-interface MessageFormat<M extends Message> {
+public interface MessageFormat<M extends Message> {
     void write(M message, FieldWriter out);
 
     /**

@@ -1,6 +1,6 @@
-package dev.lockstep.raft.transport.netty.codec;
+package dev.lockstep.raft.transport.netty.format;
 
-import static dev.lockstep.raft.transport.netty.codec.AppendEntriesFormat.position;
+import static dev.lockstep.raft.transport.netty.format.AppendEntriesFormat.position;
 
 import dev.lockstep.raft.message.LogTimeReply;
 import dev.lockstep.raft.message.PreVoteReply;

@@ -1,9 +1,9 @@
-package dev.lockstep.raft.transport.netty.codec;
+package dev.lockstep.raft.transport.netty.format;
 
 import static com.google.protobuf.WireFormat.WIRETYPE_FIXED64;
 import static com.google.protobuf.WireFormat.WIRETYPE_LENGTH_DELIMITED;
 import static com.google.protobuf.WireFormat.WIRETYPE_VARINT;
-import static dev.lockstep.raft.transport.netty.codec.AppendEntriesFormat.position;
+import static dev.lockstep.raft.transport.netty.format.AppendEntriesFormat.position;
 
 import dev.lockstep.raft.message.HostAnswer;
 import dev.lockstep.raft.message.HostQuestion;
