@@ -1,6 +1,14 @@
 package dev.lockstep.raft.cli;
 
 import dev.lockstep.raft.admin.api.BackupRequest;
+import dev.lockstep.raft.cli.batch.GroupBatch;
+import dev.lockstep.raft.cli.batch.GroupSelection;
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
+import dev.lockstep.raft.cli.console.Output;
+import dev.lockstep.raft.cli.console.Progress;
+import dev.lockstep.raft.cli.remote.Cluster;
+import dev.lockstep.raft.cli.remote.Connection;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;

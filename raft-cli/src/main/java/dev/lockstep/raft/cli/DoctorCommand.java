@@ -1,6 +1,11 @@
 package dev.lockstep.raft.cli;
 
 import dev.lockstep.raft.admin.api.Diagnosis;
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
+import dev.lockstep.raft.cli.console.Output;
+import dev.lockstep.raft.cli.remote.Cluster;
+import dev.lockstep.raft.cli.remote.Connection;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

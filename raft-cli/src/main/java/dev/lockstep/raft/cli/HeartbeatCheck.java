@@ -1,6 +1,8 @@
 package dev.lockstep.raft.cli;
 
 import dev.lockstep.raft.admin.api.OptionsInfo;
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;

@@ -1,5 +1,14 @@
 package dev.lockstep.raft.cli;
 
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
+import dev.lockstep.raft.cli.console.Output;
+import dev.lockstep.raft.cli.coordination.AtomicLongsCommand;
+import dev.lockstep.raft.cli.coordination.LatchesCommand;
+import dev.lockstep.raft.cli.coordination.LeasesCommand;
+import dev.lockstep.raft.cli.coordination.LocksCommand;
+import dev.lockstep.raft.cli.coordination.MapCommand;
+import dev.lockstep.raft.cli.remote.Connection;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.RaftHost;

@@ -2,6 +2,14 @@ package dev.lockstep.raft.cli;
 
 import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.PeerInfo;
+import dev.lockstep.raft.cli.batch.GroupBatch;
+import dev.lockstep.raft.cli.batch.GroupSelection;
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
+import dev.lockstep.raft.cli.console.Output;
+import dev.lockstep.raft.cli.remote.Cluster;
+import dev.lockstep.raft.cli.remote.Connection;
+import dev.lockstep.raft.cli.remote.GroupView;
 import dev.lockstep.raft.model.MembershipChange.Action;
 import dev.lockstep.raft.model.NodeId;
 import java.util.ArrayList;

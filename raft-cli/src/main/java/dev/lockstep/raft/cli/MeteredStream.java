@@ -1,5 +1,7 @@
 package dev.lockstep.raft.cli;
 
+import dev.lockstep.raft.cli.console.Output;
+import dev.lockstep.raft.cli.console.Progress;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,5 +1,8 @@
 package dev.lockstep.raft.cli;
 
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
+import dev.lockstep.raft.cli.console.Output;
 import dev.lockstep.raft.config.ConfigLoader;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.model.Fault;

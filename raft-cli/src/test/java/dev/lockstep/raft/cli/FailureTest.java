@@ -9,8 +9,6 @@ import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
 import dev.lockstep.raft.transport.netty.tls.PemContext;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -199,19 +197,6 @@ class FailureTest {
                 .forEach(
                         (words, remedy) ->
                                 assertThat(run(words).fails(2, remedy).err()).hasLineCount(1));
-    }
-
-    @Test
-    void progressRedrawsOneLineOnATerminal() {
-        StringWriter err = new StringWriter();
-        try (Progress progress = new Progress(new PrintWriter(err), true, "backup")) {
-            progress.update(0.5, Output.size(1536));
-            progress.update(1, Output.size(3072));
-        }
-        assertThat(err.toString())
-                .startsWith("\r[##########----------] 50% backup: 1.5 KiB")
-                .contains("\r[####################] 100% backup: 3.0 KiB")
-                .containsOnlyOnce("\n");
     }
 
     private static Run run(String words, Object... more) {

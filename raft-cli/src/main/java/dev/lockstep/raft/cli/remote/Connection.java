@@ -1,5 +1,7 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.remote;
 
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
 import dev.lockstep.raft.runtime.options.TextFile;
 import dev.lockstep.raft.transport.netty.tls.PemContext;
 import java.io.IOException;
@@ -16,7 +18,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
 /** The options and variables that say how to reach the cluster. */
-final class Connection {
+public final class Connection {
     /** Not {@code LOCKSTEP_}: a server refuses unknown variables with its own prefix. */
     private static final String PREFIX = "LOCKSTEPCTL_";
 
@@ -61,15 +63,15 @@ final class Connection {
             paramLabel = "DURATION",
             scope = ScopeType.INHERIT,
             description = "The limit on each wait. Default: 10m.")
-    Duration timeout = Duration.ofMinutes(10);
+    public Duration timeout = Duration.ofMinutes(10);
 
     private final Map<String, String> environment;
 
-    Connection(Map<String, String> environment) {
+    public Connection(Map<String, String> environment) {
         this.environment = environment;
     }
 
-    Cluster open() {
+    public Cluster open() {
         List<String> addresses =
                 endpoints != null ? endpoints : List.of(variable("ENDPOINTS").split(",", -1));
         try {
@@ -125,7 +127,7 @@ final class Connection {
         return environment.getOrDefault(PREFIX + name, "").strip();
     }
 
-    static Duration duration(String text) {
+    public static Duration duration(String text) {
         Matcher parts = Pattern.compile("([1-9][0-9]{0,8})(ms|s|m|h)").matcher(text);
         if (!parts.matches()) {
             throw new IllegalArgumentException(

@@ -1,6 +1,8 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.coordination;
 
 import dev.lockstep.raft.admin.api.LatchPage;
+import dev.lockstep.raft.cli.console.Output;
+import dev.lockstep.raft.cli.remote.Connection;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +16,7 @@ import picocli.CommandLine.Parameters;
         name = "latches",
         description = "Lists and deletes latches.",
         synopsisSubcommandLabel = "COMMAND")
-final class LatchesCommand {
+public final class LatchesCommand {
     private static final Deletion.Kind KIND =
             new Deletion.Kind(
                     "/v1/latches/delete",
@@ -25,7 +27,7 @@ final class LatchesCommand {
     private final Connection connection;
     private final Output output;
 
-    LatchesCommand(Connection connection, Output output) {
+    public LatchesCommand(Connection connection, Output output) {
         this.connection = connection;
         this.output = output;
     }

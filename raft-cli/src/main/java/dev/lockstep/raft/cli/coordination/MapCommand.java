@@ -1,4 +1,4 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.coordination;
 
 import dev.lockstep.raft.admin.api.KeyPage;
 import dev.lockstep.raft.admin.api.KeyPageRequest;
@@ -7,6 +7,10 @@ import dev.lockstep.raft.admin.api.MapChanges;
 import dev.lockstep.raft.admin.api.MapEntry;
 import dev.lockstep.raft.admin.api.MapPage;
 import dev.lockstep.raft.admin.api.WatchRequest;
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
+import dev.lockstep.raft.cli.console.Output;
+import dev.lockstep.raft.cli.remote.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -22,7 +26,7 @@ import picocli.CommandLine.Parameters;
         name = "map",
         description = "Gets, lists and watches the keys of maps.",
         synopsisSubcommandLabel = "COMMAND")
-final class MapCommand {
+public final class MapCommand {
     private static final String PREFIX = "The start of the keys. Default: all keys.";
     private static final String KEYS_ONLY = "Leave out the values.";
     private static final int MAX_LISTED_CHARS = 80;
@@ -31,7 +35,7 @@ final class MapCommand {
     private final Connection connection;
     private final Output output;
 
-    MapCommand(Connection connection, Output output) {
+    public MapCommand(Connection connection, Output output) {
         this.connection = connection;
         this.output = output;
     }

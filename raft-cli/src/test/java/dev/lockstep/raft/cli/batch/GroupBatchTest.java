@@ -1,8 +1,11 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.batch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
+import dev.lockstep.raft.cli.console.Output;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;

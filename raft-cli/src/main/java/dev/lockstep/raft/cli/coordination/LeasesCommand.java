@@ -1,8 +1,12 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.coordination;
 
 import dev.lockstep.raft.admin.api.LeasePage;
 import dev.lockstep.raft.admin.api.RevokeRequest;
 import dev.lockstep.raft.admin.api.RevokeResult;
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
+import dev.lockstep.raft.cli.console.Output;
+import dev.lockstep.raft.cli.remote.Connection;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +21,7 @@ import picocli.CommandLine.Parameters;
         name = "leases",
         description = "Lists and revokes leases.",
         synopsisSubcommandLabel = "COMMAND")
-final class LeasesCommand {
+public final class LeasesCommand {
     private static final String AT_ONCE =
             "at once. Until the client notices, only fencing tokens keep it out.";
     private static final String OWNER =
@@ -26,7 +30,7 @@ final class LeasesCommand {
     private final Connection connection;
     private final Output output;
 
-    LeasesCommand(Connection connection, Output output) {
+    public LeasesCommand(Connection connection, Output output) {
         this.connection = connection;
         this.output = output;
     }

@@ -1,7 +1,9 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.coordination;
 
 import dev.lockstep.raft.admin.api.AtomicLongPage;
 import dev.lockstep.raft.admin.api.AtomicLongPageRequest;
+import dev.lockstep.raft.cli.console.Output;
+import dev.lockstep.raft.cli.remote.Connection;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +17,7 @@ import picocli.CommandLine.Parameters;
         name = "atomic-longs",
         description = "Lists and deletes atomic longs.",
         synopsisSubcommandLabel = "COMMAND")
-final class AtomicLongsCommand {
+public final class AtomicLongsCommand {
     private static final Deletion.Kind KIND =
             new Deletion.Kind(
                     "/v1/atomic-longs/delete",
@@ -26,7 +28,7 @@ final class AtomicLongsCommand {
     private final Connection connection;
     private final Output output;
 
-    AtomicLongsCommand(Connection connection, Output output) {
+    public AtomicLongsCommand(Connection connection, Output output) {
         this.connection = connection;
         this.output = output;
     }

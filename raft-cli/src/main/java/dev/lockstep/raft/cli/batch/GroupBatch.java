@@ -1,5 +1,8 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.batch;
 
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
+import dev.lockstep.raft.cli.console.Output;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -14,7 +17,8 @@ import java.util.function.Consumer;
  * @param unnamed the number of further groups, whose names are unknown
  * @param warnings the reasons why there may be other groups
  */
-record GroupBatch(List<String> names, Set<String> notOpen, int unnamed, List<String> warnings) {
+public record GroupBatch(
+        List<String> names, Set<String> notOpen, int unnamed, List<String> warnings) {
     /** If groups fail in different ways, the first of these is the command's exit code. */
     private static final List<Exit> PRECEDENCE =
             List.of(
@@ -29,7 +33,7 @@ record GroupBatch(List<String> names, Set<String> notOpen, int unnamed, List<Str
         this(names, Set.of(), 0, List.of());
     }
 
-    GroupBatch withNames(List<String> others) {
+    public GroupBatch withNames(List<String> others) {
         return new GroupBatch(others, notOpen, unnamed, warnings);
     }
 
@@ -39,7 +43,7 @@ record GroupBatch(List<String> names, Set<String> notOpen, int unnamed, List<Str
      * @param concurrency the most groups to work on at once
      * @throws CommandException naming every group that is not done
      */
-    void forEach(Output output, int concurrency, GroupRunner.Action action) {
+    public void forEach(Output output, int concurrency, GroupRunner.Action action) {
         warnings.forEach(warning -> output.warn("warning: " + warning));
         List<String> problems = new ArrayList<>();
         List<String> notDone = new ArrayList<>();

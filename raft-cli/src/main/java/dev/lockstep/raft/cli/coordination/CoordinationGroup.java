@@ -1,5 +1,10 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.coordination;
 
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
+import dev.lockstep.raft.cli.remote.Cluster;
+import dev.lockstep.raft.cli.remote.Connection;
+import dev.lockstep.raft.cli.remote.GroupView;
 import dev.lockstep.raft.model.GroupId;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

@@ -1,8 +1,12 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.coordination;
 
-import static dev.lockstep.raft.cli.CoordinationGroup.parameter;
+import static dev.lockstep.raft.cli.coordination.CoordinationGroup.parameter;
 
 import dev.lockstep.raft.admin.api.LockPage;
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
+import dev.lockstep.raft.cli.console.Output;
+import dev.lockstep.raft.cli.remote.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -18,13 +22,13 @@ import picocli.CommandLine.Parameters;
         name = "locks",
         description = "Shows who holds and who waits for locks, semaphores and elections.",
         synopsisSubcommandLabel = "COMMAND")
-final class LocksCommand {
+public final class LocksCommand {
     private static final String KINDS = "lock, read-write-lock, semaphore or election";
 
     private final Connection connection;
     private final Output output;
 
-    LocksCommand(Connection connection, Output output) {
+    public LocksCommand(Connection connection, Output output) {
         this.connection = connection;
         this.output = output;
     }

@@ -1,8 +1,10 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.remote;
 
 import com.google.gson.Gson;
 import com.google.gson.JsonParseException;
 import dev.lockstep.raft.admin.api.ApiError;
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -26,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * out on a stalled body, and connects in a separate step, which tells an unsent change from one
  * with an unknown outcome.
  */
-final class AdminClient {
+public final class AdminClient {
     private static final int CONNECT_MILLIS = 3_000;
     private static final int READ_MILLIS = 10_000;
     private static final int MAX_JSON_BYTES = 32 << 20;
@@ -40,7 +42,7 @@ final class AdminClient {
             Pattern.compile("Received fatal alert: (\\w*certificate\\w*|unknown_ca|access_denied)");
 
     /** Consumes a response body, whose length is -1 if it is unknown. */
-    interface BodyReader<T> {
+    public interface BodyReader<T> {
         T read(InputStream body, long length) throws IOException;
     }
 

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.remote;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -1,9 +1,9 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.remote;
 
 import java.time.Duration;
 
 /** Paces and limits a polling loop. */
-final class Deadline {
+public final class Deadline {
     private static final long MAX_PAUSE_MILLIS = 400;
 
     private final long startNanos = System.nanoTime();
@@ -16,13 +16,13 @@ final class Deadline {
     }
 
     /** Replaces the growing pause with a fixed one. */
-    void pauseFor(long millis) {
+    public void pauseFor(long millis) {
         pauseMillis = millis;
         maxPauseMillis = millis;
     }
 
     /** Waits before the next attempt, or returns false if the time is up. */
-    boolean pause() {
+    public boolean pause() {
         long leftMillis = limit.minusNanos(System.nanoTime() - startNanos).toMillis();
         if (leftMillis <= 0) {
             return false;

@@ -1,8 +1,10 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.batch;
 
 import dev.lockstep.raft.admin.api.ClusterInfo;
 import dev.lockstep.raft.admin.api.ClusterNode;
 import dev.lockstep.raft.admin.api.GroupInfo;
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.remote.Cluster;
 import dev.lockstep.raft.model.GroupId;
 import java.util.ArrayList;
 import java.util.List;

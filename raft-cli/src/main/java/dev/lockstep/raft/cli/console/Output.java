@@ -1,4 +1,4 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.console;
 
 import static dev.lockstep.raft.model.LogText.escape;
 
@@ -25,12 +25,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
 /** Prints results as text or JSON. Escapes every character that could control a terminal. */
-final class Output {
+public final class Output {
     @Option(
             names = "--json",
             scope = ScopeType.INHERIT,
             description = "Print JSON instead of text.")
-    boolean json;
+    public boolean json;
 
     private final PrintWriter out;
     private final PrintWriter err;
@@ -43,14 +43,14 @@ final class Output {
 
     private volatile @Nullable Progress latestProgress;
 
-    Output(PrintWriter out, PrintWriter err, boolean terminal) {
+    public Output(PrintWriter out, PrintWriter err, boolean terminal) {
         this.out = out;
         this.err = err;
         this.terminal = terminal;
     }
 
     /** Returns an output for another thread, which holds lines and warnings for {@link #print}. */
-    Output deferred() {
+    public Output deferred() {
         PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
         Output deferred = new Output(nowhere, nowhere, false);
         deferred.held = new ArrayList<>();
@@ -58,12 +58,12 @@ final class Output {
     }
 
     /** Prints what a deferred output holds, once its thread is done with it. */
-    void print(Output deferred) {
+    public void print(Output deferred) {
         Objects.requireNonNull(deferred.held).forEach(line -> line.accept(this));
     }
 
     /** Prints a line, except in JSON mode. */
-    void text(String line) {
+    public void text(String line) {
         if (held != null) {
             held.add(target -> target.text(line));
         } else if (!json) {
@@ -72,7 +72,7 @@ final class Output {
     }
 
     /** Prints a value in JSON mode only. */
-    void json(Object value) {
+    public void json(Object value) {
         if (json) {
             Gson gson =
                     new GsonBuilder()
@@ -85,7 +85,7 @@ final class Output {
     }
 
     /** Prints a record with one more field, in JSON mode only. */
-    void json(Record value, String field, @Nullable Object more) {
+    public void json(Record value, String field, @Nullable Object more) {
         if (json) {
             Gson gson = new GsonBuilder().serializeNulls().create();
             JsonObject object = gson.toJsonTree(value).getAsJsonObject();
@@ -95,7 +95,7 @@ final class Output {
     }
 
     /** Prints one value of a stream on one line, in JSON mode only. */
-    void jsonLine(Object value) {
+    public void jsonLine(Object value) {
         if (json) {
             out.println(
                     escape(
@@ -108,12 +108,12 @@ final class Output {
     }
 
     /** Flushes the results, and returns whether their reader has gone. */
-    boolean isClosed() {
+    public boolean isClosed() {
         return out.checkError();
     }
 
     /** Asks on standard error, and fails unless the answer on standard input is yes. */
-    void confirm(String consequence) throws IOException {
+    public void confirm(String consequence) throws IOException {
         err.println(escape(consequence));
         err.print("Type yes to continue: ");
         err.flush();
@@ -127,7 +127,7 @@ final class Output {
     }
 
     /** Prints aligned columns, except in JSON mode. */
-    void table(List<String> header, List<List<?>> rows) {
+    public void table(List<String> header, List<List<?>> rows) {
         List<List<String>> cells = new ArrayList<>(List.of(header));
         for (List<?> row : rows) {
             cells.add(row.stream().map(cell -> escape(cell.toString())).toList());
@@ -146,21 +146,21 @@ final class Output {
     }
 
     /** Keeps a group's result for the JSON object. */
-    void addGroup(Object result) {
+    public void addGroup(Object result) {
         groups.add(result);
     }
 
     /** Keeps the reason why a group is not done for the JSON object. */
-    void addFailedGroup(String group, String reason) {
+    public void addFailedGroup(String group, String reason) {
         failedGroups.put(group, reason);
     }
 
     /** Prints the groups' results in JSON mode only. */
-    void printGroups() {
+    public void printGroups() {
         json(Map.of("groups", groups));
     }
 
-    void warn(String message) {
+    public void warn(String message) {
         if (held != null) {
             held.add(target -> target.warn(message));
         } else {
@@ -169,7 +169,7 @@ final class Output {
     }
 
     /** Reports a failure and returns its exit code. */
-    int fail(Exit exit, String message) {
+    public int fail(Exit exit, String message) {
         warn(message);
         json(new Failure(message, exit.code, groups, failedGroups));
         return exit.code;
@@ -178,19 +178,19 @@ final class Output {
     record Failure(
             String error, int exitCode, List<Object> groups, Map<String, String> failedGroups) {}
 
-    Progress progress(String label) {
+    public Progress progress(String label) {
         Progress progress = new Progress(err, terminal, label);
         latestProgress = progress;
         return progress;
     }
 
     /** Returns the last progress update, or an empty string. Any thread may call this. */
-    String latestProgress() {
+    public String latestProgress() {
         Progress progress = latestProgress;
         return progress == null ? "" : progress.latest();
     }
 
-    static String size(long bytes) {
+    public static String size(long bytes) {
         if (bytes < 1024) {
             return bytes + " B";
         }
@@ -199,7 +199,7 @@ final class Output {
                 Locale.ROOT, "%.1f %ciB", bytes / Math.pow(1024, unit), "KMGTPE".charAt(unit - 1));
     }
 
-    static String count(long number, String noun) {
+    public static String count(long number, String noun) {
         return number + " " + noun + (number == 1 ? "" : "s");
     }
 }

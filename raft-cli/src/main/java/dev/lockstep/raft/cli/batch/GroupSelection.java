@@ -1,6 +1,10 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.batch;
 
 import dev.lockstep.raft.admin.api.ClusterInfo;
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
+import dev.lockstep.raft.cli.console.Output;
+import dev.lockstep.raft.cli.remote.Cluster;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import java.util.ArrayList;
@@ -11,27 +15,27 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options that choose the groups for a command. */
-final class GroupSelection {
+public final class GroupSelection {
     /**
      * Half of the 64 changes that an endpoint runs at once, which leaves capacity for other
      * clients.
      */
-    static final int MAX_CONCURRENCY = 32;
+    public static final int MAX_CONCURRENCY = 32;
 
     @Option(
             names = {"-g", "--group"},
             paramLabel = "GROUP",
             description = "A group; repeatable. Default: the only group.")
-    List<GroupId> named = new ArrayList<>();
+    public List<GroupId> named = new ArrayList<>();
 
     @Option(names = "--all-groups", description = "Every group, several at once.")
-    boolean all;
+    public boolean all;
 
     @Option(
             names = "--except",
             paramLabel = "GROUP",
             description = "A group to leave out of --all-groups; repeatable.")
-    List<GroupId> excepted = new ArrayList<>();
+    public List<GroupId> excepted = new ArrayList<>();
 
     @Option(
             names = "--parallel",
@@ -40,12 +44,12 @@ final class GroupSelection {
     @Nullable Integer parallel;
 
     /** Returns the most groups to work on at once, given the command's default for all groups. */
-    int concurrency(int forAllGroups) {
+    public int concurrency(int forAllGroups) {
         return parallel != null ? parallel : all ? forAllGroups : 1;
     }
 
     /** Runs an action on the groups of one node or, if it is null, of all nodes. */
-    void forEach(
+    public void forEach(
             Cluster cluster,
             @Nullable NodeId only,
             Output output,
@@ -56,7 +60,7 @@ final class GroupSelection {
     }
 
     /** Returns the named groups, or else those of one node or, if it is null, of all nodes. */
-    GroupBatch resolve(Cluster cluster, @Nullable NodeId only) {
+    public GroupBatch resolve(Cluster cluster, @Nullable NodeId only) {
         if (parallel != null && (parallel < 1 || parallel > MAX_CONCURRENCY)) {
             throw new CommandException(
                     Exit.USAGE, "--parallel must be from 1 to " + MAX_CONCURRENCY);

@@ -1,11 +1,11 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.console;
 
 import dev.lockstep.raft.model.LogText;
 import java.io.PrintWriter;
 import java.util.concurrent.TimeUnit;
 
 /** A progress bar on a terminal, and an occasional plain line elsewhere. */
-final class Progress implements AutoCloseable {
+public final class Progress implements AutoCloseable {
     private static final int BAR_WIDTH = 20;
     private static final int LINE_WIDTH = 79; // a line that wraps cannot be redrawn
 
@@ -22,7 +22,7 @@ final class Progress implements AutoCloseable {
         this.label = label;
     }
 
-    void update(double fraction, String detail) {
+    public void update(double fraction, String detail) {
         int percent = (int) (100 * Math.max(0, Math.min(1, fraction)));
         int filled = percent * BAR_WIDTH / 100;
         String bar =
@@ -39,7 +39,7 @@ final class Progress implements AutoCloseable {
     }
 
     /** Removes the bar from a terminal until the next update, so that a line can be printed. */
-    void erase() {
+    public void erase() {
         if (terminal && !shown.isEmpty()) {
             err.print("\r" + " ".repeat(LINE_WIDTH) + "\r");
             err.flush();

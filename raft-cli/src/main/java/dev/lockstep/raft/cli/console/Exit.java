@@ -1,7 +1,7 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.console;
 
 /** The exit codes. The first four are also those of {@code lockstep-storage}. */
-enum Exit {
+public enum Exit {
     OK(0, "success"),
     CHECK_FAILED(1, "not healthy, not safe to stop, or a risk or damage found"),
     USAGE(2, "invalid usage"),
@@ -10,8 +10,8 @@ enum Exit {
     UNAUTHORIZED(5, "credentials missing or refused"),
     UNKNOWN(6, "outcome unknown, or still in progress at the timeout");
 
-    final int code;
-    final String meaning;
+    public final int code;
+    public final String meaning;
 
     Exit(int code, String meaning) {
         this.code = code;

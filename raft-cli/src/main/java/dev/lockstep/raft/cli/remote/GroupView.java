@@ -1,22 +1,24 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.remote;
 
 import dev.lockstep.raft.admin.api.GroupDetail;
 import dev.lockstep.raft.admin.api.GroupInfo;
 import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.PeerInfo;
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
 /** Answers questions about one report on a group. */
-record GroupView(GroupDetail detail) {
-    boolean isFromLeader() {
+public record GroupView(GroupDetail detail) {
+    public boolean isFromLeader() {
         return detail.status().role().equals("LEADER");
     }
 
     /** Returns the leader, or fails with a retryable error. */
-    String leader() {
+    public String leader() {
         String leader = detail.status().leader();
         if (leader == null) {
             throw unavailable();
@@ -25,7 +27,7 @@ record GroupView(GroupDetail detail) {
     }
 
     /** Returns the configuration, or fails with a retryable error. */
-    Members members() {
+    public Members members() {
         Members members = detail.status().members();
         if (members == null) {
             throw unavailable();
@@ -34,51 +36,51 @@ record GroupView(GroupDetail detail) {
     }
 
     /** Returns whether no change is under way. */
-    boolean isSettled() {
+    public boolean isSettled() {
         return members().committed() && members().outgoing().isEmpty();
     }
 
-    boolean isMember(String node) {
+    public boolean isMember(String node) {
         return isVoter(node) || members().learners().contains(node);
     }
 
-    boolean isVoter(String node) {
+    public boolean isVoter(String node) {
         return members().voters().contains(node);
     }
 
-    boolean isWitness(String node) {
+    public boolean isWitness(String node) {
         return members().witnesses().contains(node);
     }
 
     /** Returns whether the node votes, or will when it has caught up. */
-    boolean willVote(String node) {
+    public boolean willVote(String node) {
         return isVoter(node) || members().joining().contains(node);
     }
 
-    Optional<PeerInfo> peer(String node) {
+    public Optional<PeerInfo> peer(String node) {
         return detail.peers().stream().filter(peer -> peer.node().equals(node)).findFirst();
     }
 
     /** Returns whether the leader reports that it cannot reach the node. */
-    boolean isDown(String node) {
+    public boolean isDown(String node) {
         return peer(node).filter(peer -> !peer.reachable()).isPresent();
     }
 
     /** Returns whether the node is the leader, or the leader reports that it can reach the node. */
-    boolean isUp(String node) {
+    public boolean isUp(String node) {
         return node.equals(detail.status().leader())
                 || peer(node).filter(PeerInfo::reachable).isPresent();
     }
 
     /** Returns the preferred node if it has a current full replica, or else the reporting node. */
-    String fullReplica(String preferred) {
+    public String fullReplica(String preferred) {
         return !isWitness(preferred) && peer(preferred).filter(PeerInfo::caughtUp).isPresent()
                 ? preferred
                 : detail.status().node();
     }
 
     /** Returns the members that store the state, with {@link #fullReplica} first. */
-    Set<String> fullReplicas(String preferred) {
+    public Set<String> fullReplicas(String preferred) {
         Set<String> nodes = new LinkedHashSet<>(List.of(fullReplica(preferred)));
         nodes.add(detail.status().node());
         Members members = members();
@@ -90,13 +92,13 @@ record GroupView(GroupDetail detail) {
     }
 
     /** Returns whether a replica, in a later report, is empty or lacks what it has acknowledged. */
-    boolean lacksData(GroupInfo replica) {
+    public boolean lacksData(GroupInfo replica) {
         return replica.lastIndex()
                 < Math.max(1, peer(replica.node()).map(PeerInfo::match).orElse(0L));
     }
 
     /** Returns whether a replica, in a later report, is the one that the leader replicates to. */
-    boolean takesPart(GroupInfo replica) {
+    public boolean takesPart(GroupInfo replica) {
         boolean installing =
                 detail.snapshotTransfers().stream()
                         .anyMatch(
@@ -106,7 +108,7 @@ record GroupView(GroupDetail detail) {
         return replica.leader() != null && (installing || !lacksData(replica));
     }
 
-    static String role(Members members, String node) {
+    public static String role(Members members, String node) {
         if (members.joining().contains(node)) {
             return "joining member";
         } else if (members.witnesses().contains(node)) {

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.remote;
 
 import dev.lockstep.raft.admin.api.ClusterInfo;
 import dev.lockstep.raft.admin.api.ClusterNode;
@@ -7,6 +7,8 @@ import dev.lockstep.raft.admin.api.GroupDetail;
 import dev.lockstep.raft.admin.api.GroupInfo;
 import dev.lockstep.raft.admin.api.GroupPage;
 import dev.lockstep.raft.admin.api.NodeInfo;
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -29,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The status of a node or of the cluster, and a list of groups, cost a node time in proportion
  * to its groups. Requests about one group therefore avoid them.
  */
-final class Cluster {
+public final class Cluster {
     /** Long enough for an election, and short enough to report a lost quorum promptly. */
     private static final Duration RETRY_LIMIT = Duration.ofSeconds(15);
 
@@ -74,11 +76,11 @@ final class Cluster {
         this.timeout = timeout;
     }
 
-    Deadline deadline() {
+    public Deadline deadline() {
         return new Deadline(timeout);
     }
 
-    ClusterInfo status() {
+    public ClusterInfo status() {
         return read(
                 "/v1/cluster",
                 ClusterInfo.class,
@@ -88,7 +90,7 @@ final class Cluster {
     /**
      * Prefers the leader's endpoint: a node that knows no leader surveys every group to find it.
      */
-    GroupView group(String group) {
+    public GroupView group(String group) {
         GroupView view =
                 Optional.ofNullable(leaders.get(group))
                         .flatMap(leader -> askDirectly(leader, group))
@@ -113,14 +115,14 @@ final class Cluster {
      * Returns the nodes on which a group waits for its bootstrap or to be joined, or none if a
      * listed replica knows the members. Covers only the replicas that have been listed.
      */
-    List<String> pendingOn(String group) {
+    public List<String> pendingOn(String group) {
         return established.contains(group)
                 ? List.of()
                 : pending.getOrDefault(group, Set.of()).stream().sorted().toList();
     }
 
     /** Returns a node's own report on its replica of a group, if it has the group open. */
-    Optional<GroupInfo> replica(String node, String group) {
+    public Optional<GroupInfo> replica(String node, String group) {
         return askDirectly(node, group)
                 .map(GroupDetail::status)
                 .or(
@@ -155,12 +157,12 @@ final class Cluster {
     }
 
     /** Returns a node's replicas whose group name contains the filter. */
-    List<GroupInfo> replicas(String node, String filter) {
+    public List<GroupInfo> replicas(String node, String filter) {
         return list("node=" + node + "&filter=" + filter);
     }
 
     /** Returns a node's open and closed replicas. An older node refuses. */
-    List<GroupInfo> storedReplicas(String node) {
+    public List<GroupInfo> storedReplicas(String node) {
         return list("node=" + node + "&state=stored");
     }
 
@@ -215,18 +217,18 @@ final class Cluster {
     }
 
     /** Returns the cluster's name. */
-    String name() {
+    public String name() {
         return name != null ? name : read("/v1/node", NodeInfo.class, any -> true).cluster();
     }
 
     /** Returns the node that served the last read that any endpoint could have served. */
-    String contact() {
+    public String contact() {
         String known = nodes.get(endpoints.get(0));
         return known != null ? known : read("/v1/node", NodeInfo.class, any -> true).node();
     }
 
     /** Returns the coordination groups of the first endpoint that has any. */
-    List<String> coordinationGroups() {
+    public List<String> coordinationGroups() {
         return read(
                         "/v1/coordination",
                         CoordinationGroups.class,
@@ -234,15 +236,15 @@ final class Cluster {
                 .groups();
     }
 
-    <T> T get(String node, String path, Class<T> type) {
+    public <T> T get(String node, String path, Class<T> type) {
         return client.get(locate(node), path, type);
     }
 
-    <T> T query(String node, String path, Object request, Class<T> type) {
+    public <T> T query(String node, String path, Object request, Class<T> type) {
         return client.query(locate(node), path, request, type);
     }
 
-    <T> T post(String node, String path, Object request, Class<T> type) {
+    public <T> T post(String node, String path, Object request, Class<T> type) {
         URI endpoint = locate(node);
         try {
             return client.post(endpoint, path, request, type);
@@ -254,13 +256,14 @@ final class Cluster {
         }
     }
 
-    <T> T download(String node, String path, Object request, AdminClient.BodyReader<T> reader)
+    public <T> T download(
+            String node, String path, Object request, AdminClient.BodyReader<T> reader)
             throws IOException {
         return client.post(locate(node), path, request, reader);
     }
 
     /** Repeats an action while it fails in a way that is temporary and had no effect. */
-    <T> T retrying(Supplier<T> action) {
+    public <T> T retrying(Supplier<T> action) {
         Deadline deadline = new Deadline(timeout.compareTo(retryLimit) < 0 ? timeout : retryLimit);
         while (true) {
             try {
@@ -302,7 +305,7 @@ final class Cluster {
         endpoints = reordered;
     }
 
-    static ClusterNode node(ClusterInfo status, String node) {
+    public static ClusterNode node(ClusterInfo status, String node) {
         List<String> known = status.nodes().stream().map(ClusterNode::node).toList();
         if (!known.contains(node)) {
             throw new CommandException(

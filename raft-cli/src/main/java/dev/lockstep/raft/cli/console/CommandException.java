@@ -1,4 +1,4 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.console;
 
 import java.io.IOException;
 import java.net.UnknownHostException;
@@ -9,22 +9,22 @@ import java.util.Objects;
 import javax.net.ssl.SSLException;
 
 /** Ends a command with a one-line message and an exit code. */
-final class CommandException extends RuntimeException {
+public final class CommandException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    final Exit exit;
+    public final Exit exit;
 
     /** Whether the request certainly had no effect, and may succeed shortly. */
-    final boolean retryable;
+    public final boolean retryable;
 
     /** Whether the node does not know the request, which another node might. */
-    final boolean unsupported;
+    public final boolean unsupported;
 
-    CommandException(Exit exit, String message) {
+    public CommandException(Exit exit, String message) {
         this(exit, message, false);
     }
 
-    CommandException(Exit exit, String message, boolean retryable) {
+    public CommandException(Exit exit, String message, boolean retryable) {
         this(exit, message, retryable, false);
     }
 
@@ -35,7 +35,7 @@ final class CommandException extends RuntimeException {
         this.retryable = retryable;
     }
 
-    static CommandException olderRelease(String endpoint) {
+    public static CommandException olderRelease(String endpoint) {
         return new CommandException(
                 Exit.REFUSED,
                 "the node at "
@@ -46,7 +46,7 @@ final class CommandException extends RuntimeException {
     }
 
     /** Describes an error, including those whose message is only a file or host name. */
-    static String describe(Exception e) {
+    public static String describe(Exception e) {
         String message = Objects.requireNonNullElse(e.getMessage(), e.toString());
         if (e instanceof NoSuchFileException) {
             return message + ": no such file or directory";

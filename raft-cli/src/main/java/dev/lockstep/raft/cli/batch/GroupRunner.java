@@ -1,5 +1,9 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.batch;
 
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
+import dev.lockstep.raft.cli.console.Output;
+import dev.lockstep.raft.cli.console.Progress;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -19,12 +23,12 @@ import org.jspecify.annotations.Nullable;
  * <p>It starts with one group and doubles the concurrency with each success, so that a mistake such
  * as a wrong token or a node that is not running affects one group only.
  */
-final class GroupRunner {
+public final class GroupRunner {
     private static final long POLL_MILLIS = 100;
     private static final long PROGRESS_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** A command's work on one group. It may run on any thread. */
-    interface Action {
+    public interface Action {
         /** Prints to the given output only, and returns the group's result for JSON. */
         Object run(String group, Output output);
     }

@@ -1,5 +1,8 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.coordination;
 
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
+import dev.lockstep.raft.cli.console.Output;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,9 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;

@@ -1,7 +1,11 @@
-package dev.lockstep.raft.cli;
+package dev.lockstep.raft.cli.coordination;
 
 import dev.lockstep.raft.admin.api.DeleteRequest;
 import dev.lockstep.raft.admin.api.DeleteResult;
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
+import dev.lockstep.raft.cli.console.Output;
+import dev.lockstep.raft.cli.remote.Connection;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
