@@ -13,5 +13,5 @@
     <logger name="org.testcontainers" level="OFF"/>
     <logger name="tc" level="OFF"/>
     <!-- The lock workload loses leases on purpose. -->
-    <logger name="dev.lockstep.raft.coordination.client.LeaseKeeper" level="ERROR"/>
+    <logger name="dev.lockstep.raft.coordination.client.lease.LeaseKeeper" level="ERROR"/>
 </configuration>

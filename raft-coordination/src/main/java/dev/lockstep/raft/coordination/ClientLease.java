@@ -1,8 +1,8 @@
 package dev.lockstep.raft.coordination;
 
 import dev.lockstep.raft.coordination.client.Connection;
-import dev.lockstep.raft.coordination.client.KeptLease;
-import dev.lockstep.raft.coordination.client.LeaseKeeper;
+import dev.lockstep.raft.coordination.client.lease.KeptLease;
+import dev.lockstep.raft.coordination.client.lease.LeaseKeeper;
 import dev.lockstep.raft.model.RaftException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

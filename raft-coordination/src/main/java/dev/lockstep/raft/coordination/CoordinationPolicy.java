@@ -1,11 +1,11 @@
 package dev.lockstep.raft.coordination;
 
-import dev.lockstep.raft.coordination.state.LeaseOwners;
-import dev.lockstep.raft.coordination.state.MapFormat;
 import dev.lockstep.raft.coordination.state.RequiredRights;
-import dev.lockstep.raft.coordination.state.Right;
-import dev.lockstep.raft.coordination.state.Tenant;
-import dev.lockstep.raft.coordination.state.Wire;
+import dev.lockstep.raft.coordination.state.data.MapFormat;
+import dev.lockstep.raft.coordination.state.data.Tenant;
+import dev.lockstep.raft.coordination.state.lease.LeaseOwners;
+import dev.lockstep.raft.coordination.state.structure.Right;
+import dev.lockstep.raft.coordination.state.structure.Wire;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.AccessPolicy;
 import java.util.ArrayList;

@@ -2,9 +2,9 @@ package dev.lockstep.raft.coordination;
 
 import dev.lockstep.raft.coordination.client.Connection;
 import dev.lockstep.raft.coordination.client.LatchWaiters;
-import dev.lockstep.raft.coordination.state.LatchTable;
-import dev.lockstep.raft.coordination.state.LatchTable.State;
-import dev.lockstep.raft.coordination.state.Wire;
+import dev.lockstep.raft.coordination.state.data.LatchTable;
+import dev.lockstep.raft.coordination.state.data.LatchTable.State;
+import dev.lockstep.raft.coordination.state.structure.Wire;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;

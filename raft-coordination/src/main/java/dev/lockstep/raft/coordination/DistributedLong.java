@@ -1,8 +1,8 @@
 package dev.lockstep.raft.coordination;
 
 import dev.lockstep.raft.coordination.client.Connection;
-import dev.lockstep.raft.coordination.state.CounterTable;
-import dev.lockstep.raft.coordination.state.Wire;
+import dev.lockstep.raft.coordination.state.data.CounterTable;
+import dev.lockstep.raft.coordination.state.structure.Wire;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;

@@ -1,10 +1,10 @@
 package dev.lockstep.raft.coordination;
 
 import dev.lockstep.raft.coordination.client.Connection;
-import dev.lockstep.raft.coordination.client.KeyRegistration;
-import dev.lockstep.raft.coordination.client.LeaseKeeper;
 import dev.lockstep.raft.coordination.client.MapScan;
 import dev.lockstep.raft.coordination.client.MapWatch;
+import dev.lockstep.raft.coordination.client.lease.KeyRegistration;
+import dev.lockstep.raft.coordination.client.lease.LeaseKeeper;
 import dev.lockstep.raft.coordination.map.Compare;
 import dev.lockstep.raft.coordination.map.KeyValue;
 import dev.lockstep.raft.coordination.map.Listing;
@@ -13,7 +13,7 @@ import dev.lockstep.raft.coordination.map.Mutation;
 import dev.lockstep.raft.coordination.map.Registration;
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
-import dev.lockstep.raft.coordination.state.MapFormat;
+import dev.lockstep.raft.coordination.state.data.MapFormat;
 import dev.lockstep.raft.model.EventsCompacted;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;

@@ -1,12 +1,12 @@
 package dev.lockstep.raft.coordination;
 
-import dev.lockstep.raft.coordination.client.Acquisition;
-import dev.lockstep.raft.coordination.client.Acquisitions;
 import dev.lockstep.raft.coordination.client.Connection;
-import dev.lockstep.raft.coordination.client.CoordinationMetrics;
-import dev.lockstep.raft.coordination.state.PermitRequest;
-import dev.lockstep.raft.coordination.state.PermitTable;
-import dev.lockstep.raft.coordination.state.QueueStatus;
+import dev.lockstep.raft.coordination.client.lease.Acquisition;
+import dev.lockstep.raft.coordination.client.lease.Acquisitions;
+import dev.lockstep.raft.coordination.client.lease.CoordinationMetrics;
+import dev.lockstep.raft.coordination.state.lease.PermitRequest;
+import dev.lockstep.raft.coordination.state.lease.PermitTable;
+import dev.lockstep.raft.coordination.state.lease.QueueStatus;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;

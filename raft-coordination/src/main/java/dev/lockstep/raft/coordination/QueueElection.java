@@ -2,9 +2,9 @@ package dev.lockstep.raft.coordination;
 
 import dev.lockstep.raft.coordination.client.Connection;
 import dev.lockstep.raft.coordination.client.EventFeed;
-import dev.lockstep.raft.coordination.state.PermitRequest;
-import dev.lockstep.raft.coordination.state.PermitTable;
-import dev.lockstep.raft.coordination.state.QueueStatus;
+import dev.lockstep.raft.coordination.state.lease.PermitRequest;
+import dev.lockstep.raft.coordination.state.lease.PermitTable;
+import dev.lockstep.raft.coordination.state.lease.QueueStatus;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.Payload;
 import java.util.Objects;

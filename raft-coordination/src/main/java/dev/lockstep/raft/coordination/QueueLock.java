@@ -1,6 +1,6 @@
 package dev.lockstep.raft.coordination;
 
-import dev.lockstep.raft.coordination.state.PermitRequest;
+import dev.lockstep.raft.coordination.state.lease.PermitRequest;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;

@@ -1,10 +1,10 @@
 package dev.lockstep.raft.coordination;
 
 import dev.lockstep.raft.coordination.client.Connection;
-import dev.lockstep.raft.coordination.client.TokenWaiters;
-import dev.lockstep.raft.coordination.state.BucketFormat.Outcome;
-import dev.lockstep.raft.coordination.state.BucketTable;
-import dev.lockstep.raft.coordination.state.RateLimit;
+import dev.lockstep.raft.coordination.client.bucket.TokenWaiters;
+import dev.lockstep.raft.coordination.state.data.BucketFormat.Outcome;
+import dev.lockstep.raft.coordination.state.data.BucketTable;
+import dev.lockstep.raft.coordination.state.data.RateLimit;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;

@@ -3,7 +3,7 @@ package dev.lockstep.raft.coordination;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.coordination.state.CoordinationMachine;
-import dev.lockstep.raft.coordination.state.LeaseTable;
+import dev.lockstep.raft.coordination.state.lease.LeaseTable;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.lockstep.raft.coordination.simulation.CoordinationSimulation;
 import dev.lockstep.raft.coordination.simulation.SimulatedClient;
 import dev.lockstep.raft.coordination.simulation.SimulatedThread;
-import dev.lockstep.raft.coordination.state.CounterTable;
+import dev.lockstep.raft.coordination.state.data.CounterTable;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.time.Duration;

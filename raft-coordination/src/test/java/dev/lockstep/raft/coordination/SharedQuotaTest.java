@@ -8,7 +8,7 @@ import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
-import dev.lockstep.raft.coordination.state.MapFormat;
+import dev.lockstep.raft.coordination.state.data.MapFormat;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.RaftHost;

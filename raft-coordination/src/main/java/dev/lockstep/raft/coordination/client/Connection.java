@@ -1,6 +1,6 @@
 package dev.lockstep.raft.coordination.client;
 
-import dev.lockstep.raft.coordination.state.Wire;
+import dev.lockstep.raft.coordination.state.structure.Wire;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
@@ -108,7 +108,7 @@ public final class Connection {
     }
 
     /** Submits a non-blocking task to the loop, which may run it on the calling thread. */
-    void dispatch(Runnable task) {
+    public void dispatch(Runnable task) {
         dispatcher.execute(task);
     }
 
@@ -162,7 +162,7 @@ public final class Connection {
         return feeds;
     }
 
-    LeaseOrigins origins() {
+    public LeaseOrigins origins() {
         return origins;
     }
 
@@ -184,12 +184,12 @@ public final class Connection {
     }
 
     /** Makes one attempt at a command that needs no deduplication. */
-    CompletableFuture<Payload> propose(Payload command) {
+    public CompletableFuture<Payload> propose(Payload command) {
         return group.propose(command).thenApply(Wire::body);
     }
 
     /** Starts an operation on the loop, unless the connection is closed. */
-    <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> operation) {
+    public <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> operation) {
         CompletableFuture<T> result = new CompletableFuture<>();
         dispatch(
                 () ->
@@ -215,13 +215,13 @@ public final class Connection {
     }
 
     /** Returns a test for whether a call that starts now may still be retried. */
-    BooleanSupplier retryWindow() {
+    public BooleanSupplier retryWindow() {
         long startNanos = clock.nanoTime();
         return () -> clock.nanoTime() - startNanos < timeoutNanos;
     }
 
     /** Returns the group's timeout for one call. */
-    long timeoutNanos() {
+    public long timeoutNanos() {
         return timeoutNanos;
     }
 
@@ -230,7 +230,7 @@ public final class Connection {
      *
      * @param late receives a result that arrives after that
      */
-    <T> CompletableFuture<T> withTimeout(CompletableFuture<T> future, Consumer<T> late) {
+    public <T> CompletableFuture<T> withTimeout(CompletableFuture<T> future, Consumer<T> late) {
         CompletableFuture<T> copy = new CompletableFuture<>();
         EventLoop.Cancellation timer =
                 after(timeoutNanos + GRACE_NANOS, () -> copy.completeExceptionally(timedOut()));
@@ -260,7 +260,8 @@ public final class Connection {
     }
 
     /** Handles a result on the loop. */
-    <T> void on(CompletableFuture<T> future, Consumer<T> success, Consumer<Throwable> failure) {
+    public <T> void on(
+            CompletableFuture<T> future, Consumer<T> success, Consumer<Throwable> failure) {
         when(
                 future,
                 value -> dispatch(() -> success.accept(value)),
@@ -314,7 +315,7 @@ public final class Connection {
     }
 
     /** Completes a future of the application on the loop for loss notifications. */
-    void notifyLoss(CompletableFuture<Void> lost) {
+    public void notifyLoss(CompletableFuture<Void> lost) {
         losses.execute(() -> lost.complete(null));
     }
 
@@ -385,7 +386,7 @@ public final class Connection {
         return failure instanceof CompletionException && cause != null ? cause : failure;
     }
 
-    static NotDone closedError() {
+    public static NotDone closedError() {
         return new NotDone(
                 NotDone.Reason.CLOSED, "the coordination client is closed; open a new one");
     }

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.coordination.client;
 
-import dev.lockstep.raft.coordination.state.PermitTable;
+import dev.lockstep.raft.coordination.state.lease.PermitTable;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.Workers;

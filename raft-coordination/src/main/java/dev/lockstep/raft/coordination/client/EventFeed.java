@@ -45,12 +45,12 @@ public final class EventFeed implements Feed {
     }
 
     /** Sets, before the start, a handler for failures that a retry is unlikely to overcome. */
-    void onRefusal(Consumer<Throwable> handler) {
+    public void onRefusal(Consumer<Throwable> handler) {
         refused = handler;
     }
 
     /** Sets, before the start, a handler that runs when the group has another history. */
-    void onHistoryChange(Runnable handler) {
+    public void onHistoryChange(Runnable handler) {
         historyChanged = handler;
     }
 

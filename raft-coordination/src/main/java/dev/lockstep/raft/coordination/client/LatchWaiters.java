@@ -1,7 +1,7 @@
 package dev.lockstep.raft.coordination.client;
 
-import dev.lockstep.raft.coordination.state.LatchTable;
-import dev.lockstep.raft.coordination.state.LatchTable.State;
+import dev.lockstep.raft.coordination.state.data.LatchTable;
+import dev.lockstep.raft.coordination.state.data.LatchTable.State;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.EventLoop;

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.coordination.client;
 
-import dev.lockstep.raft.coordination.state.LeaseTable;
-import dev.lockstep.raft.coordination.state.Wire;
+import dev.lockstep.raft.coordination.state.lease.LeaseTable;
+import dev.lockstep.raft.coordination.state.structure.Wire;
 import dev.lockstep.raft.model.HistoryChanged;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Hosts of earlier versions do not report their history. The commands then use a session, whose
  * random ID a group that was created again does not know.
  */
-final class LeaseChannel {
+public final class LeaseChannel {
     private static final Payload NO_OP = LeaseTable.renew(List.of());
 
     private final GroupClient group;
@@ -39,7 +39,7 @@ final class LeaseChannel {
         this.session = session;
     }
 
-    static CompletableFuture<LeaseChannel> open(GroupClient group) {
+    public static CompletableFuture<LeaseChannel> open(GroupClient group) {
         GroupClient pinned = HistoryPinning.pin(group);
         CompletableFuture<LeaseChannel> plain =
                 CompletableFuture.completedFuture(new LeaseChannel(group, pinned, null));
@@ -61,33 +61,33 @@ final class LeaseChannel {
 
     /** Returns a channel of the same history that ends when another client meets a new one. */
     @SuppressWarnings("ReferenceEquality")
-    LeaseChannel seenFrom(GroupClient other) {
+    public LeaseChannel seenFrom(GroupClient other) {
         return other == group ? this : new LeaseChannel(other, pinned, null);
     }
 
-    @Nullable UUID history() {
+    public @Nullable UUID history() {
         return pinned.history().orElse(null);
     }
 
     /** Returns whether this channel's lease IDs may have another meaning in the group by now. */
-    boolean hasEnded() {
+    public boolean hasEnded() {
         UUID own = history();
         return ended || (own != null && !own.equals(group.history().orElse(own)));
     }
 
-    void end() {
+    public void end() {
         ended = true;
     }
 
     /** Makes one attempt at a command, and returns the body of its response. */
-    CompletableFuture<Payload> propose(Payload command) {
+    public CompletableFuture<Payload> propose(Payload command) {
         return body(send(command));
     }
 
     /**
      * Makes one attempt at a renewal, ahead of the client's other calls unless it needs a session.
      */
-    CompletableFuture<Payload> renew(List<Long> ids) {
+    public CompletableFuture<Payload> renew(List<Long> ids) {
         Payload command = LeaseTable.renew(ids);
         if (session == null || sessionInHistory) {
             return body(pinned.proposeUrgent(command));
@@ -104,7 +104,7 @@ final class LeaseChannel {
     }
 
     /** Makes one attempt, which is not sent once the caller's future is done. */
-    CompletableFuture<Payload> propose(Payload command, CompletableFuture<?> caller) {
+    public CompletableFuture<Payload> propose(Payload command, CompletableFuture<?> caller) {
         if (caller.isDone()) {
             return CompletableFuture.failedFuture(
                     new NotDone(NotDone.Reason.CLOSED, "the caller abandoned the call"));
@@ -153,7 +153,7 @@ final class LeaseChannel {
                                                 : CompletableFuture.failedFuture(failure)));
     }
 
-    void close() {
+    public void close() {
         if (session != null) {
             session.close();
         }

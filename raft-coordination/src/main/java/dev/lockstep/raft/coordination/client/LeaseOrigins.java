@@ -1,6 +1,6 @@
 package dev.lockstep.raft.coordination.client;
 
-import dev.lockstep.raft.coordination.state.MapFormat;
+import dev.lockstep.raft.coordination.state.data.MapFormat;
 import dev.lockstep.raft.model.HistoryChanged;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionId;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Remembers in which history each of a client's leases was granted, and refuses the writes that
  * name a lease of a former one. A transaction carries only the lease's ID. Thread-safe.
  */
-final class LeaseOrigins {
+public final class LeaseOrigins {
     /** Bounds the memory for lost leases, which the application may still name. */
     private static final int MAX_LEASES = 65_536;
 
@@ -25,7 +25,7 @@ final class LeaseOrigins {
     private volatile boolean hasOtherChannels;
 
     /** Records that a lease was granted or renewed. */
-    synchronized void record(long lease, LeaseChannel channel) {
+    public synchronized void record(long lease, LeaseChannel channel) {
         if (latest != null && !channel.equals(latest)) {
             hasOtherChannels = true;
         }
@@ -34,7 +34,7 @@ final class LeaseOrigins {
     }
 
     /** Records a lease that the application has obtained from another client. */
-    synchronized void recordIfUnknown(long lease, LeaseChannel channel) {
+    public synchronized void recordIfUnknown(long lease, LeaseChannel channel) {
         if (!origins.containsKey(lease)) {
             hasOtherChannels = true;
             put(lease, channel);
@@ -49,16 +49,16 @@ final class LeaseOrigins {
         }
     }
 
-    synchronized void forget(long lease) {
+    public synchronized void forget(long lease) {
         origins.remove(lease);
     }
 
-    synchronized boolean isFormer(long lease) {
+    public synchronized boolean isFormer(long lease) {
         LeaseChannel origin = origins.get(lease);
         return origin != null && origin.hasEnded();
     }
 
-    static HistoryChanged refusal(long lease) {
+    public static HistoryChanged refusal(long lease) {
         return new HistoryChanged(
                 "lease "
                         + lease

@@ -3,7 +3,7 @@ package dev.lockstep.raft.coordination.client;
 import dev.lockstep.raft.coordination.map.KeyValue;
 import dev.lockstep.raft.coordination.map.Listing;
 import dev.lockstep.raft.coordination.map.MapChange;
-import dev.lockstep.raft.coordination.state.MapFormat;
+import dev.lockstep.raft.coordination.state.data.MapFormat;
 import dev.lockstep.raft.model.EventBatch;
 import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.EventsCompacted;

@@ -10,9 +10,9 @@ import java.util.function.Supplier;
  * Repeats a call with backoff until it succeeds, fails for good, or its result is completed
  * otherwise.
  */
-final class Retry<T> {
-    static final long MIN_DELAY_NANOS = 10_000_000;
-    static final long MAX_DELAY_NANOS = 250_000_000;
+public final class Retry<T> {
+    public static final long MIN_DELAY_NANOS = 10_000_000;
+    public static final long MAX_DELAY_NANOS = 250_000_000;
 
     private final Connection connection;
     private final Supplier<CompletableFuture<T>> call;
@@ -31,7 +31,7 @@ final class Retry<T> {
     }
 
     /** Starts the attempts. Must be called on the loop, where the result also completes. */
-    static <T> CompletableFuture<T> start(
+    public static <T> CompletableFuture<T> start(
             Connection connection,
             Supplier<CompletableFuture<T>> call,
             Predicate<Throwable> again) {
@@ -41,7 +41,7 @@ final class Retry<T> {
     }
 
     /** Starts like {@link #start}, but behind the asynchronous writes that were made earlier. */
-    static <T> CompletableFuture<T> startAfterWrites(
+    public static <T> CompletableFuture<T> startAfterWrites(
             Connection connection,
             Supplier<CompletableFuture<T>> call,
             Predicate<Throwable> again) {
@@ -50,7 +50,7 @@ final class Retry<T> {
         return retry.result;
     }
 
-    static boolean isTransient(Throwable failure) {
+    public static boolean isTransient(Throwable failure) {
         if (failure instanceof NotDone notDone) {
             return switch (notDone.reason()) {
                 case CLOSED, HALTED, REFUSED, TOO_LARGE, WITNESS, QUERY_FAILED -> false;

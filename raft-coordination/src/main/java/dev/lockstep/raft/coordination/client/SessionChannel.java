@@ -1,6 +1,6 @@
 package dev.lockstep.raft.coordination.client;
 
-import dev.lockstep.raft.coordination.state.Wire;
+import dev.lockstep.raft.coordination.state.structure.Wire;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Overloaded;

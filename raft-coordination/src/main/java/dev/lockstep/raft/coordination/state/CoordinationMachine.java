@@ -1,5 +1,19 @@
 package dev.lockstep.raft.coordination.state;
 
+import dev.lockstep.raft.coordination.state.data.BucketFormat;
+import dev.lockstep.raft.coordination.state.data.BucketTable;
+import dev.lockstep.raft.coordination.state.data.CounterTable;
+import dev.lockstep.raft.coordination.state.data.LatchTable;
+import dev.lockstep.raft.coordination.state.data.MapFormat;
+import dev.lockstep.raft.coordination.state.data.MapTable;
+import dev.lockstep.raft.coordination.state.data.PrefixAccounts;
+import dev.lockstep.raft.coordination.state.data.Tenant;
+import dev.lockstep.raft.coordination.state.lease.LeaseOwners;
+import dev.lockstep.raft.coordination.state.lease.LeaseTable;
+import dev.lockstep.raft.coordination.state.lease.PermitTable;
+import dev.lockstep.raft.coordination.state.structure.QuotaPool;
+import dev.lockstep.raft.coordination.state.structure.Structure;
+import dev.lockstep.raft.coordination.state.structure.Wire;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.QuotaUse;

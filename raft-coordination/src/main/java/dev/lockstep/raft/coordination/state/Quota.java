@@ -1,5 +1,10 @@
 package dev.lockstep.raft.coordination.state;
 
+import dev.lockstep.raft.coordination.state.data.CounterTable;
+import dev.lockstep.raft.coordination.state.data.LatchTable;
+import dev.lockstep.raft.coordination.state.structure.QuotaPool;
+import dev.lockstep.raft.coordination.state.structure.Structure;
+import dev.lockstep.raft.coordination.state.structure.Wire;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;

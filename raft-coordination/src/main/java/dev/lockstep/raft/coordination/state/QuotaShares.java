@@ -1,5 +1,10 @@
 package dev.lockstep.raft.coordination.state;
 
+import dev.lockstep.raft.coordination.state.data.PrefixAccounts;
+import dev.lockstep.raft.coordination.state.data.Tenant;
+import dev.lockstep.raft.coordination.state.lease.LeaseOwners;
+import dev.lockstep.raft.coordination.state.structure.QuotaPool;
+import dev.lockstep.raft.coordination.state.structure.Right;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;

@@ -2,9 +2,9 @@ package dev.lockstep.raft.coordination.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.coordination.state.CounterTable;
-import dev.lockstep.raft.coordination.state.LatchTable;
-import dev.lockstep.raft.coordination.state.PermitTable;
+import dev.lockstep.raft.coordination.state.data.CounterTable;
+import dev.lockstep.raft.coordination.state.data.LatchTable;
+import dev.lockstep.raft.coordination.state.lease.PermitTable;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;

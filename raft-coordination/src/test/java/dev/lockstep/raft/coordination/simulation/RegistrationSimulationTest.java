@@ -8,7 +8,7 @@ import dev.lockstep.raft.coordination.DistributedMap;
 import dev.lockstep.raft.coordination.map.KeyValue;
 import dev.lockstep.raft.coordination.map.MapChange;
 import dev.lockstep.raft.coordination.map.Registration;
-import dev.lockstep.raft.coordination.state.LeaseTable;
+import dev.lockstep.raft.coordination.state.lease.LeaseTable;
 import dev.lockstep.raft.model.Payload;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -3,6 +3,10 @@ package dev.lockstep.raft.coordination.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.lockstep.raft.coordination.state.lease.LeaseTable;
+import dev.lockstep.raft.coordination.state.lease.PermitRequest;
+import dev.lockstep.raft.coordination.state.lease.PermitTable;
+import dev.lockstep.raft.coordination.state.structure.Wire;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;

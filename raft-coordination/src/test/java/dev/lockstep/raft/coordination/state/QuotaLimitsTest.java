@@ -7,6 +7,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
+import dev.lockstep.raft.coordination.state.data.BucketFormat;
+import dev.lockstep.raft.coordination.state.data.BucketTable;
+import dev.lockstep.raft.coordination.state.data.CounterTable;
+import dev.lockstep.raft.coordination.state.data.LatchTable;
+import dev.lockstep.raft.coordination.state.data.MapFormat;
+import dev.lockstep.raft.coordination.state.data.RateLimit;
+import dev.lockstep.raft.coordination.state.lease.LeaseOwners;
+import dev.lockstep.raft.coordination.state.lease.LeaseTable;
+import dev.lockstep.raft.coordination.state.lease.PermitRequest;
+import dev.lockstep.raft.coordination.state.lease.PermitTable;
+import dev.lockstep.raft.coordination.state.structure.Wire;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NotDone;

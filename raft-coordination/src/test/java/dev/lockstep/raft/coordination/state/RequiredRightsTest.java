@@ -4,6 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
+import dev.lockstep.raft.coordination.state.data.BucketFormat;
+import dev.lockstep.raft.coordination.state.data.LatchTable;
+import dev.lockstep.raft.coordination.state.data.MapFormat;
+import dev.lockstep.raft.coordination.state.data.RateLimit;
+import dev.lockstep.raft.coordination.state.lease.PermitTable;
+import dev.lockstep.raft.coordination.state.structure.Right;
 import dev.lockstep.raft.model.Payload;
 import java.util.Arrays;
 import java.util.List;

@@ -2,6 +2,9 @@ package dev.lockstep.raft.coordination.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.coordination.state.data.CounterTable;
+import dev.lockstep.raft.coordination.state.data.MapFormat;
+import dev.lockstep.raft.coordination.state.lease.LeaseTable;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,0 +1,51 @@
+package dev.lockstep.raft.coordination.client.lease;
+
+import dev.lockstep.raft.coordination.state.lease.PermitRequest;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** One request for permits, from its start to its release. Public methods are thread-safe. */
+public final class Acquisition {
+    final PermitRequest request;
+    final boolean waits;
+    final CompletableFuture<Boolean> granted = new CompletableFuture<>();
+    final CompletableFuture<Void> ended = new CompletableFuture<>();
+    final CompletableFuture<Void> lost = new CompletableFuture<>();
+    volatile @Nullable KeptLease lease;
+    volatile long token;
+    volatile boolean released;
+
+    // Confined to the loop.
+    long sequence;
+    boolean queued;
+    boolean overdue;
+
+    Acquisition(PermitRequest request, boolean waits) {
+        this.request = request;
+        this.waits = waits;
+    }
+
+    /** Completes on the loop, with whether the permits were granted. */
+    public CompletableFuture<Boolean> granted() {
+        return granted;
+    }
+
+    /** Completes on the loop once this acquisition is denied, released or lost. */
+    public CompletableFuture<Void> ended() {
+        return ended;
+    }
+
+    public CompletableFuture<Void> lost() {
+        return lost;
+    }
+
+    public long token() {
+        return token;
+    }
+
+    public boolean isHeld() {
+        // The lease no longer changes once there is a token.
+        return token > 0 && Objects.requireNonNull(lease).isValid() && !released;
+    }
+}

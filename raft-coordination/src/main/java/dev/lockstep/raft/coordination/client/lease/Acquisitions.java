@@ -1,0 +1,348 @@
+package dev.lockstep.raft.coordination.client.lease;
+
+import dev.lockstep.raft.coordination.client.Connection;
+import dev.lockstep.raft.coordination.client.EventFeed;
+import dev.lockstep.raft.coordination.client.Retry;
+import dev.lockstep.raft.coordination.state.lease.PermitRequest;
+import dev.lockstep.raft.coordination.state.lease.PermitTable;
+import dev.lockstep.raft.coordination.state.structure.Wire;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.EventLoop;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a client's acquisitions on one shared lease and one event feed. Every command is repeated
+ * until it has a response or the lease is lost, so none has an unknown outcome. After a loss,
+ * waiters queue again under a new lease.
+ *
+ * <p>Public methods are thread-safe; the state is confined to the loop.
+ */
+public final class Acquisitions {
+    private static final long MIN_RESPONSE_WAIT_NANOS = 1_000_000_000;
+    private static final long MAX_TIMEOUT_NANOS = Long.MAX_VALUE / 4;
+
+    private final Connection connection;
+    private final LeaseKeeper keeper;
+    private final Duration ttl;
+
+    /** By sequence number. The loop for loss notifications also reads it. */
+    private final Map<Long, Acquisition> active = new ConcurrentSkipListMap<>();
+
+    private final NavigableSet<Long> unanswered = new TreeSet<>();
+    private long nextSequence = 1;
+    private @Nullable KeptLease lease;
+    private boolean granting;
+
+    public Acquisitions(Connection connection, LeaseKeeper keeper, Duration ttl) {
+        this.connection = connection;
+        this.keeper = keeper;
+        this.ttl = ttl;
+        connection.onClose(() -> failWaiters(Connection.closedError()));
+    }
+
+    /** Starts an acquisition. A null timeout waits without limit, and zero does not queue. */
+    public Acquisition start(PermitRequest request, @Nullable Duration timeout) {
+        long timeoutNanos =
+                timeout == null ? Long.MAX_VALUE : TimeUnit.NANOSECONDS.convert(timeout);
+        Acquisition acquisition = new Acquisition(request, timeoutNanos > 0);
+        connection.dispatch(() -> begin(acquisition, timeoutNanos));
+        return acquisition;
+    }
+
+    /** Releases or withdraws an acquisition, and returns {@link Acquisition#ended}. */
+    public CompletableFuture<Void> release(Acquisition acquisition) {
+        acquisition.released = true;
+        connection.dispatch(() -> withdraw(acquisition));
+        return acquisition.ended;
+    }
+
+    /**
+     * Turns a granted write lock into a read lock. The future completes when that is committed or
+     * the acquisition has ended.
+     */
+    public CompletableFuture<?> downgrade(Acquisition acquisition) {
+        CompletableFuture<Void> committed = new CompletableFuture<>();
+        connection.dispatch(
+                () -> {
+                    KeptLease under = acquisition.lease;
+                    if (under == null || connection.isClosed()) {
+                        committed.complete(null);
+                    } else {
+                        giveUpPermits(
+                                PermitTable.downgrade(under.id(), acquisition.sequence),
+                                under,
+                                () -> committed.complete(null));
+                    }
+                });
+        return CompletableFuture.anyOf(committed, acquisition.ended);
+    }
+
+    private void begin(Acquisition acquisition, long timeoutNanos) {
+        if (connection.isClosed()) {
+            acquisition.granted.completeExceptionally(Connection.closedError());
+            acquisition.ended.complete(null);
+            return;
+        }
+        acquisition.sequence = nextSequence++;
+        active.put(acquisition.sequence, acquisition);
+        unanswered.add(acquisition.sequence);
+        limit(acquisition, timeoutNanos);
+        if (lease == null) {
+            obtainLease();
+        } else {
+            send(acquisition, lease);
+        }
+    }
+
+    private void limit(Acquisition acquisition, long timeoutNanos) {
+        if (!acquisition.waits) {
+            unlessDecided(acquisition, connection.timeoutNanos(), () -> withdraw(acquisition));
+        } else if (timeoutNanos < MAX_TIMEOUT_NANOS) {
+            unlessDecided(
+                    acquisition,
+                    timeoutNanos,
+                    () -> {
+                        acquisition.overdue = true;
+                        long extraNanos =
+                                acquisition.queued
+                                        ? 0
+                                        : Math.max(
+                                                0,
+                                                Math.min(
+                                                                MIN_RESPONSE_WAIT_NANOS,
+                                                                connection.timeoutNanos())
+                                                        - timeoutNanos);
+                        unlessDecided(acquisition, extraNanos, () -> withdraw(acquisition));
+                    });
+        }
+    }
+
+    private void unlessDecided(Acquisition acquisition, long delayNanos, Runnable task) {
+        // A thread that waits for the future may run its stages, so the cancellation returns to the
+        // loop.
+        EventLoop.Cancellation timer =
+                connection.after(
+                        delayNanos,
+                        () -> {
+                            if (!acquisition.granted.isDone()) {
+                                task.run();
+                            }
+                        });
+        Connection.always(acquisition.granted, () -> connection.dispatch(timer::cancel));
+    }
+
+    private void obtainLease() {
+        if (granting || active.isEmpty() || connection.isClosed()) {
+            return;
+        }
+        granting = true;
+        connection.on(
+                keeper.grant(ttl),
+                this::leaseGranted,
+                failure -> {
+                    granting = false;
+                    if (Retry.isTransient(failure)) {
+                        obtainLease();
+                    } else {
+                        failWaiters(failure);
+                    }
+                });
+    }
+
+    private void leaseGranted(KeptLease granted) {
+        granting = false;
+        if (!granted.isValid()) {
+            obtainLease();
+            return;
+        }
+        lease = granted;
+        EventFeed feed =
+                new EventFeed(
+                        connection,
+                        PermitTable.grants(granted.id()),
+                        PermitTable.grantTopic(granted.id()),
+                        grants -> onGrants(granted, grants));
+        feed.onRefusal(this::failQueued);
+        feed.onHistoryChange(
+                () -> {
+                    granted.channel.end();
+                    keeper.loseEnded();
+                });
+        feed.start();
+        Connection.always(granted.lost(), () -> reportLoss(granted));
+        granted.onLoss =
+                () -> {
+                    feed.close();
+                    leaseLost();
+                };
+        List.copyOf(active.values()).forEach(acquisition -> send(acquisition, granted));
+    }
+
+    /**
+     * Tells the holders on the loop for loss notifications, because the loop may have a backlog.
+     */
+    private void reportLoss(KeptLease lost) {
+        for (Acquisition acquisition : active.values()) {
+            if (acquisition.token > 0 && lost.equals(acquisition.lease) && !acquisition.released) {
+                acquisition.lost.complete(null);
+            }
+        }
+    }
+
+    private void leaseLost() {
+        lease = null;
+        for (Acquisition acquisition : List.copyOf(active.values())) {
+            if (acquisition.granted.isDone()) {
+                if (!acquisition.released) {
+                    connection.notifyLoss(acquisition.lost);
+                }
+                end(acquisition);
+            } else {
+                acquisition.lease = null;
+                unanswered.add(acquisition.sequence);
+            }
+        }
+        obtainLease();
+    }
+
+    private long floor() {
+        return unanswered.isEmpty() ? nextSequence : unanswered.first();
+    }
+
+    private void send(Acquisition acquisition, KeptLease under) {
+        acquisition.lease = under;
+        Payload command =
+                PermitTable.acquire(
+                        under.id(),
+                        acquisition.sequence,
+                        acquisition.request,
+                        floor(),
+                        acquisition.waits);
+        BooleanSupplier wanted = () -> under.isValid() && !acquisition.granted.isDone();
+        Connection.when(
+                Retry.start(
+                        connection,
+                        () ->
+                                under.channel
+                                        .propose(command, acquisition.granted)
+                                        .thenApply(Payload::asLong),
+                        failure -> wanted.getAsBoolean()),
+                response -> onResponse(acquisition, under, response),
+                failure -> {
+                    if (wanted.getAsBoolean()) {
+                        fail(acquisition, failure);
+                    } else if (under.channel.hasEnded()) {
+                        keeper.loseEnded();
+                    }
+                });
+    }
+
+    private void onGrants(KeptLease under, Payload payload) {
+        List<Long> grants = Wire.decode(payload, Wire::readLongs);
+        for (int i = 0; i < grants.size(); i += 2) {
+            Acquisition acquisition = active.get(grants.get(i));
+            if (acquisition != null) {
+                onResponse(acquisition, under, grants.get(i + 1));
+            }
+        }
+    }
+
+    private void onResponse(Acquisition acquisition, KeptLease under, long response) {
+        if (!under.isValid() || acquisition.granted.isDone()) {
+            return;
+        }
+        unanswered.remove(acquisition.sequence);
+        if (response > 0) {
+            acquisition.token = response;
+            acquisition.granted.complete(true);
+        } else if (response == PermitTable.QUEUED) {
+            acquisition.queued = true;
+            if (acquisition.overdue) {
+                withdraw(acquisition);
+            }
+        } else if (response == PermitTable.NO_LEASE) {
+            keeper.lose(under);
+        } else if (response == PermitTable.DENIED && !acquisition.waits) {
+            acquisition.granted.complete(false);
+            end(acquisition);
+        } else {
+            // A request that waits is denied only as the duplicate of one with another capacity.
+            fail(
+                    acquisition,
+                    new NotDone(
+                            NotDone.Reason.REFUSED,
+                            "semaphore "
+                                    + acquisition.request.queue().substring(1)
+                                    + " is in use with a capacity other than "
+                                    + acquisition.request.capacity()
+                                    + "; use the same capacity in all clients"));
+        }
+    }
+
+    /** A waiter that cannot learn of its grant would block the queue for all clients. */
+    private void failQueued(Throwable failure) {
+        for (Acquisition acquisition : List.copyOf(active.values())) {
+            if (acquisition.queued) {
+                fail(acquisition, failure);
+            }
+        }
+    }
+
+    private void failWaiters(Throwable failure) {
+        List.copyOf(active.values()).forEach(acquisition -> fail(acquisition, failure));
+    }
+
+    private void fail(Acquisition acquisition, Throwable failure) {
+        if (acquisition.granted.completeExceptionally(failure)) {
+            withdraw(acquisition);
+        }
+    }
+
+    private void withdraw(Acquisition acquisition) {
+        if (acquisition.ended.isDone()) {
+            return;
+        }
+        acquisition.released = true;
+        unanswered.remove(acquisition.sequence);
+        KeptLease under = acquisition.lease;
+        if (under == null || connection.isClosed()) {
+            end(acquisition);
+        } else {
+            giveUpPermits(
+                    PermitTable.release(under.id(), acquisition.sequence, floor()),
+                    under,
+                    () -> end(acquisition));
+        }
+        acquisition.granted.complete(false);
+    }
+
+    private void giveUpPermits(Payload command, KeptLease under, Runnable onCommit) {
+        Connection.when(
+                Retry.startAfterWrites(
+                        connection,
+                        () -> under.channel.propose(command),
+                        failure -> under.isValid()),
+                response -> onCommit.run(),
+                failure -> {
+                    // Only the end of the lease can free the permits now. Closing revokes it.
+                    if (!connection.isClosed()) {
+                        keeper.lose(under);
+                    }
+                });
+    }
+
+    private void end(Acquisition acquisition) {
+        active.remove(acquisition.sequence);
+        acquisition.ended.complete(null);
+    }
+}
