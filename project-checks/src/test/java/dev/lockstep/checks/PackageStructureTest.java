@@ -1,31 +1,30 @@
 package dev.lockstep.checks;
 
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import com.tngtech.archunit.library.dependencies.SliceAssignment;
-import com.tngtech.archunit.library.dependencies.SliceIdentifier;
-import java.util.Set;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 
 /** Checks the packages of all modules, at every depth. */
 class PackageStructureTest {
-    /**
-     * Exported types that must stay in their module's root package although its sub-packages use
-     * them. They are checked as a layer of their own, so they may not use those sub-packages.
-     */
-    private static final Set<String> BOTTOM_LAYER =
-            Set.of(
-                    "dev.lockstep.raft.storage.Disk",
-                    "dev.lockstep.raft.transport.netty.CertificateNaming",
-                    "dev.lockstep.raft.transport.netty.NettyCounters",
-                    "dev.lockstep.raft.transport.netty.NettyOptions",
-                    "dev.lockstep.raft.transport.netty.TlsOptions");
+    private static final int MAX_FILES = 25;
+    private static final Path ROOT = Path.of("").toAbsolutePath().getParent();
 
     private static final JavaClasses CLASSES =
             new ClassFileImporter()
@@ -36,7 +35,7 @@ class PackageStructureTest {
 
     @Test
     void packagesAreAcyclic() {
-        slices().assignedFrom(new ByPackage()).should().beFreeOfCycles().check(CLASSES);
+        slices().matching("dev.lockstep.(**)").should().beFreeOfCycles().check(CLASSES);
     }
 
     /** NullAway silently skips a package without the annotation. */
@@ -47,17 +46,49 @@ class PackageStructureTest {
                 .allMatch(each -> each.isAnnotatedWith(NullMarked.class));
     }
 
-    private static final class ByPackage implements SliceAssignment {
-        @Override
-        public SliceIdentifier getIdentifierOf(JavaClass type) {
-            String topLevel = type.getName().replaceFirst("\\$.*", "");
-            String layer = BOTTOM_LAYER.contains(topLevel) ? " (bottom layer)" : "";
-            return SliceIdentifier.of(type.getPackageName() + layer);
+    /** An exported package cannot be split, because its types are released. */
+    @Test
+    void unexportedPackagesAreSmall() throws IOException {
+        Map<String, Long> files = new TreeMap<>();
+        try (DirectoryStream<Path> published = Files.newDirectoryStream(ROOT, "raft-*")) {
+            for (Path module : published) {
+                files.putAll(filesOfUnexportedPackages(module.resolve("src/main/java")));
+            }
         }
+        files.keySet().removeIf(name -> name.startsWith("dev.lockstep.raft.runtime"));
 
-        @Override
-        public String getDescription() {
-            return "packages";
+        assertThat(files)
+                .containsKeys("dev.lockstep.raft.cli", "dev.lockstep.raft.transport.netty.tls")
+                .allSatisfy(
+                        (name, count) ->
+                                assertThat(count)
+                                        .as("files in " + name)
+                                        .isLessThanOrEqualTo(MAX_FILES));
+    }
+
+    private static Map<String, Long> filesOfUnexportedPackages(Path sources) throws IOException {
+        try (Stream<Path> files = Files.walk(sources)) {
+            return files.filter(
+                            file ->
+                                    file.toString().endsWith(".java")
+                                            && !file.endsWith("module-info.java"))
+                    .map(
+                            file ->
+                                    sources.relativize(file.getParent())
+                                            .toString()
+                                            .replace(File.separatorChar, '.'))
+                    .filter(exported(sources).negate())
+                    .collect(groupingBy(name -> name, counting()));
         }
+    }
+
+    /** A module without a descriptor exports every package but those of a command line. */
+    private static Predicate<String> exported(Path sources) throws IOException {
+        Path descriptor = sources.resolve("module-info.java");
+        if (!Files.exists(descriptor)) {
+            return name -> !(name + ".").contains(".cli.");
+        }
+        String declarations = Files.readString(descriptor);
+        return name -> declarations.contains("exports " + name + ";");
     }
 }
