@@ -2,14 +2,13 @@ package dev.lockstep.raft.testkit.diagnosis;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
-import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.SnapshotSource;
-import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.testkit.machine.ForwardingMachine;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -27,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Calls one instance of the application's state machine and attributes exceptions to it. A durable
  * state machine is also opened and committed as its contract requires.
  */
-final class Instance implements StateMachine {
+final class Instance extends ForwardingMachine {
     private final Subject subject;
     private final StateMachine machine;
     private long lastIndex;
@@ -45,8 +44,8 @@ final class Instance implements StateMachine {
     }
 
     @Override
-    public Payload apply(Command command) {
-        return apply(command, EventSink.DISCARD);
+    protected StateMachine delegate() {
+        return machine;
     }
 
     @Override
@@ -65,16 +64,6 @@ final class Instance implements StateMachine {
     }
 
     @Override
-    public void validateProposal(Payload command) {
-        machine.validateProposal(command);
-    }
-
-    @Override
-    public @Nullable CommandSchema commandSchema() {
-        return machine.commandSchema();
-    }
-
-    @Override
     public @Nullable ScheduledCommand<Payload> nextScheduledPayload() {
         ScheduledCommand<Payload> next =
                 call(
@@ -85,16 +74,6 @@ final class Instance implements StateMachine {
             subject.scheduled(next.command());
         }
         return next;
-    }
-
-    @Override
-    public boolean isUpkeep(Payload command) {
-        return machine.isUpkeep(command);
-    }
-
-    @Override
-    public boolean isEssential(Payload command) {
-        return machine.isEssential(command);
     }
 
     @Override
@@ -122,11 +101,6 @@ final class Instance implements StateMachine {
                 prepared.close();
             }
         };
-    }
-
-    @Override
-    public @Nullable StateHasher stateHasher() {
-        return machine.stateHasher();
     }
 
     @Override

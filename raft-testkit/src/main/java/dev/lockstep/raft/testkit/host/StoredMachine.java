@@ -2,26 +2,21 @@ package dev.lockstep.raft.testkit.host;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
-import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.Note;
-import dev.lockstep.raft.spi.PreparedQuery;
-import dev.lockstep.raft.spi.ScheduledCommand;
-import dev.lockstep.raft.spi.SnapshotSource;
-import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.testkit.machine.ForwardingMachine;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Makes an application's state machine durable by recording it in a {@link SimulatedStore}. */
-public final class StoredMachine implements DurableStateMachine {
+public final class StoredMachine extends ForwardingMachine implements DurableStateMachine {
     private final Supplier<StateMachine> application;
     private final SimulatedStore store;
     private StateMachine machine;
@@ -49,8 +44,8 @@ public final class StoredMachine implements DurableStateMachine {
     }
 
     @Override
-    public Payload apply(Command command) {
-        return apply(command, EventSink.DISCARD);
+    protected StateMachine delegate() {
+        return machine;
     }
 
     @Override
@@ -84,55 +79,5 @@ public final class StoredMachine implements DurableStateMachine {
         byte[] state = in.readAllBytes();
         machine.restore(new DataInputStream(new ByteArrayInputStream(state)));
         restored = Payload.wrap(state);
-    }
-
-    @Override
-    public @Nullable StateHasher stateHasher() {
-        return machine.stateHasher();
-    }
-
-    @Override
-    public OptionalLong stateHash() {
-        return machine.stateHash();
-    }
-
-    @Override
-    public void validateProposal(Payload command) {
-        machine.validateProposal(command);
-    }
-
-    @Override
-    public @Nullable CommandSchema commandSchema() {
-        return machine.commandSchema();
-    }
-
-    @Override
-    public @Nullable ScheduledCommand<Payload> nextScheduledPayload() {
-        return machine.nextScheduledPayload();
-    }
-
-    @Override
-    public boolean isUpkeep(Payload command) {
-        return machine.isUpkeep(command);
-    }
-
-    @Override
-    public boolean isEssential(Payload command) {
-        return machine.isEssential(command);
-    }
-
-    @Override
-    public Payload query(Payload question) {
-        return machine.query(question);
-    }
-
-    @Override
-    public @Nullable PreparedQuery<Payload> prepareQuery(Payload query) {
-        return machine.prepareQuery(query);
-    }
-
-    @Override
-    public SnapshotSource snapshot() {
-        return machine.snapshot();
     }
 }

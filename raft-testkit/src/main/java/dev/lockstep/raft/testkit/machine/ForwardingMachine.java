@@ -1,0 +1,85 @@
+package dev.lockstep.raft.testkit.machine;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.CommandSchema;
+import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.PreparedQuery;
+import dev.lockstep.raft.spi.ScheduledCommand;
+import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateHasher;
+import dev.lockstep.raft.spi.StateMachine;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+
+/** Passes calls on to another state machine. A subclass overrides those that it changes. */
+public abstract class ForwardingMachine implements StateMachine {
+    protected abstract StateMachine delegate();
+
+    @Override
+    public final Payload apply(Command command) {
+        return apply(command, EventSink.DISCARD);
+    }
+
+    @Override
+    public Payload apply(Command command, EventSink events) {
+        return delegate().apply(command, events);
+    }
+
+    @Override
+    public @Nullable StateHasher stateHasher() {
+        return delegate().stateHasher();
+    }
+
+    @Override
+    public OptionalLong stateHash() {
+        return delegate().stateHash();
+    }
+
+    @Override
+    public void validateProposal(Payload command) {
+        delegate().validateProposal(command);
+    }
+
+    @Override
+    public @Nullable CommandSchema commandSchema() {
+        return delegate().commandSchema();
+    }
+
+    @Override
+    public @Nullable ScheduledCommand<Payload> nextScheduledPayload() {
+        return delegate().nextScheduledPayload();
+    }
+
+    @Override
+    public boolean isUpkeep(Payload command) {
+        return delegate().isUpkeep(command);
+    }
+
+    @Override
+    public boolean isEssential(Payload command) {
+        return delegate().isEssential(command);
+    }
+
+    @Override
+    public Payload query(Payload query) {
+        return delegate().query(query);
+    }
+
+    @Override
+    public @Nullable PreparedQuery<Payload> prepareQuery(Payload query) {
+        return delegate().prepareQuery(query);
+    }
+
+    @Override
+    public SnapshotSource snapshot() {
+        return delegate().snapshot();
+    }
+
+    @Override
+    public void restore(DataInputStream in) throws IOException {
+        delegate().restore(in);
+    }
+}
