@@ -37,7 +37,7 @@ final class OpenGroup implements RaftGroup {
 
     OpenGroup(GroupHandle handle, HostIdentity identity, AttributeExchange attributes) {
         this.handle = handle;
-        this.failStop = handle.callbacks().failStop();
+        this.failStop = handle.context().callbacks().failStop();
         this.identity = identity;
         this.attributes = attributes;
     }
@@ -177,12 +177,12 @@ final class OpenGroup implements RaftGroup {
 
     @Override
     public long logTimeMillis() {
-        return handle.view().logTimeMillis(handle.clock());
+        return handle.view().logTimeMillis(handle.context().clock());
     }
 
     @Override
     public long clockOffsetMillis() {
-        return logTimeMillis() - handle.clock().wallMillis();
+        return logTimeMillis() - handle.context().clock().wallMillis();
     }
 
     @Override

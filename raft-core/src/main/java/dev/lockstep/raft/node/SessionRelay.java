@@ -69,7 +69,8 @@ public final class SessionRelay {
      */
     public CompletableFuture<Stamped> propose(
             Payload command, long stream, long position, long after) {
-        return group.callbacks()
+        return group.context()
+                .callbacks()
                 .failStop()
                 .call(() -> group.proposeStamped(command, stream, position, after));
     }
@@ -77,7 +78,8 @@ public final class SessionRelay {
     /** Proposes like {@link GroupClient#proposeOnce}, at a place as for {@link #propose}. */
     public CompletableFuture<Payload> proposeOnce(
             SessionCommand command, long stream, long position, long after) {
-        return group.callbacks()
+        return group.context()
+                .callbacks()
                 .failStop()
                 .call(() -> group.proposeOnce(command, stream, position, after));
     }

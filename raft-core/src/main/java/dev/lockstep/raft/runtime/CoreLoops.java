@@ -10,6 +10,7 @@ import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.runtime.replica.Replica;
+import dev.lockstep.raft.runtime.replica.Replicas;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -20,6 +21,7 @@ import dev.lockstep.raft.spi.Transport;
 import dev.lockstep.raft.spi.Workers;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +36,9 @@ final class CoreLoops implements HostFailureDetector.Groups {
     private final CoreLoop first;
 
     private final List<CoreLoop> others = new ArrayList<>();
+
+    /** The replicas of each loop, in the order of {@link #all}. */
+    private final List<Replicas> replicas;
 
     /**
      * Creates the loops without starting them.
@@ -88,6 +93,7 @@ final class CoreLoops implements HostFailureDetector.Groups {
         }
         all.add(first);
         all.addAll(others);
+        replicas = all.stream().map(Replicas::new).toList();
     }
 
     /** Returns all loops, starting with {@link #first()}. */
@@ -102,6 +108,20 @@ final class CoreLoops implements HostFailureDetector.Groups {
     /** Returns the loops after the first, which never share the transport's thread. */
     List<CoreLoop> others() {
         return others;
+    }
+
+    List<Replicas> replicas() {
+        return replicas;
+    }
+
+    /** Runs an action on every loop. */
+    void broadcast(Consumer<Replicas> action) {
+        replicas.forEach(each -> each.post(action));
+    }
+
+    /** Runs an action on the loop that {@link #loopOf} returns. */
+    void postTo(long group, Consumer<Replicas> action) {
+        replicas.get(all.indexOf(loopOf(group))).post(action);
     }
 
     /**
@@ -135,15 +155,17 @@ final class CoreLoops implements HostFailureDetector.Groups {
         return now.role() == Role.LEADER
                 && now.term() == term
                 // A stalled loop cannot lead.
-                && handle.coreLoop().respondsWithin(first.failureDetector().electionTimeoutNanos());
+                && handle.context()
+                        .coreLoop()
+                        .respondsWithin(first.failureDetector().electionTimeoutNanos());
     }
 
     @Override
     public void suspectLeader(long group, long term, NodeId leader) {
-        CoreLoop owner = loopOf(group);
-        owner.post(
-                () -> {
-                    Replica replica = owner.replicas().get(group);
+        postTo(
+                group,
+                owner -> {
+                    Replica replica = owner.get(group);
                     if (replica != null) {
                         replica.quiescence().suspects(leader, term);
                     }
@@ -160,12 +182,12 @@ final class CoreLoops implements HostFailureDetector.Groups {
             return owner;
         }
         GroupHandle handle = open.apply(group); // its replica may still be opening
-        return handle == null ? first : handle.coreLoop();
+        return handle == null ? first : handle.context().coreLoop();
     }
 
     /** A group that is closing or failed to open counts as not open, because it may never reply. */
     boolean isOpen(long group) {
         GroupHandle handle = open.apply(group);
-        return handle != null && handle.lifecycle().refusal() == null;
+        return handle != null && handle.context().refusal() == null;
     }
 }

@@ -34,7 +34,7 @@ final class GroupJoiner {
 
     void request() {
         long retryNanos =
-                group.coreLoop().clock().nanoTime()
+                group.context().coreLoop().clock().nanoTime()
                         + group.options().proposalTimeout().toNanos() / 2;
         CompletableFuture<?> unused =
                 group.operator()
@@ -47,11 +47,12 @@ final class GroupJoiner {
         if (cause == null
                 || String.valueOf(cause.getMessage()).endsWith(Reconfiguration.ALREADY_MEMBER)
                 || isFinished(group.view(), node)
-                || group.lifecycle().refusal() != null) {
+                || group.context().refusal() != null) {
             return;
         }
         if (!group.view().isPending()) {
-            group.log()
+            group.context()
+                    .log()
                     .warn(
                             LOG,
                             "{} is not confirmed as a member of group {} yet and will retry: {}",
@@ -59,8 +60,8 @@ final class GroupJoiner {
                             group.group(),
                             cause.getMessage());
         }
-        long delayNanos = Math.max(0, retryNanos - group.coreLoop().clock().nanoTime());
-        group.coreLoop().after(delayNanos, this::retry);
+        long delayNanos = Math.max(0, retryNanos - group.context().coreLoop().clock().nanoTime());
+        group.context().coreLoop().after(delayNanos, this::retry);
     }
 
     private void retry() {

@@ -67,7 +67,7 @@ final class GroupNames {
     private void reply(NodeId to, long key) {
         GroupHandle group = open.get(key);
         Map<String, String> name =
-                group == null || group.lifecycle().isClosing()
+                group == null || group.context().isClosing()
                         ? Map.of()
                         : Map.of(NAME, group.group().name());
         loop.send(to, self, key, new AttributesReply(ID, name));

@@ -12,7 +12,6 @@ import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.apply.DurableMachineState;
 import dev.lockstep.raft.runtime.apply.DurableStateOpener;
-import dev.lockstep.raft.runtime.apply.SessionMemory;
 import dev.lockstep.raft.runtime.apply.WitnessStateMachine;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.logging.Loggers;
@@ -54,10 +53,8 @@ final class GroupOpener {
     private final LogStore store;
     private final GroupCommitWriter writer;
     private final EventLoop logLoop;
-    private final EventLoop readLoop;
-    private final EventLoop receiveLoop;
+    private final Replica.Host host;
     private final Clock clock;
-    private final SessionMemory sessionMemory;
     private final RaftListener listener;
     private final Consumer<GroupHandle> applyOptionChanges;
     private final Queue<Request> waiting = new ConcurrentLinkedQueue<>();
@@ -85,9 +82,9 @@ final class GroupOpener {
         /** Returns the configured or connected peers that are not initial voters. */
         List<NodeId> others() {
             TreeSet<NodeId> others = new TreeSet<>(listed);
-            others.addAll(handle.coreLoop().replicas().connectedPeers());
+            others.addAll(handle.context().coreLoop().peers().connected());
             others.removeAll(founders);
-            others.remove(handle.coreLoop().failureDetector().node());
+            others.remove(handle.context().coreLoop().failureDetector().node());
             return List.copyOf(others);
         }
 
@@ -97,23 +94,18 @@ final class GroupOpener {
     }
 
     GroupOpener(
-            LogStore store,
+            Replica.Host host,
             GroupCommitWriter writer,
             EventLoop logLoop,
-            EventLoop readLoop,
-            EventLoop receiveLoop,
             Clock clock,
-            SessionMemory sessionMemory,
             RaftListener listener,
             Consumer<GroupHandle> applyOptionChanges) {
         this.applyOptionChanges = applyOptionChanges;
-        this.store = store;
+        this.host = host;
+        this.store = host.store();
         this.writer = writer;
         this.logLoop = logLoop;
-        this.readLoop = readLoop;
-        this.receiveLoop = receiveLoop;
         this.clock = clock;
-        this.sessionMemory = sessionMemory;
         this.listener = listener;
     }
 
@@ -219,10 +211,11 @@ final class GroupOpener {
                 StoredCommands.find(store, request.group(), replica, request.machine());
         if (request.machine() instanceof DurableStateMachine durable) {
             request.handle()
+                    .context()
                     .applyQueue()
                     .execute(() -> openState(replica, commands, durable, request));
         } else {
-            request.handle().turn().post(() -> start(replica, commands, null, request));
+            request.handle().context().turn().post(() -> start(replica, commands, null, request));
         }
     }
 
@@ -241,6 +234,7 @@ final class GroupOpener {
             DurableMachineState state =
                     new DurableStateOpener(request.group(), found, machine).open();
             request.handle()
+                    .context()
                     .turn()
                     .post(
                             () ->
@@ -263,8 +257,9 @@ final class GroupOpener {
     }
 
     private void notOpened(GroupHandle handle, Fault fault, Throwable cause) {
-        handle.log().error(LOG, "Group {} could not be opened", handle.group(), cause);
-        handle.turn()
+        handle.context().log().error(LOG, "Group {} could not be opened", handle.group(), cause);
+        handle.context()
+                .turn()
                 .post(
                         () -> {
                             handle.lifecycle().failedToOpen(fault);
@@ -302,16 +297,13 @@ final class GroupOpener {
             replica =
                     new Replica(
                             core,
-                            store,
-                            readLoop,
-                            request.snapshotLoop(),
-                            receiveLoop,
+                            options,
+                            host,
+                            request.handle().callers(),
                             request.machine(),
                             state,
-                            request.handle(),
-                            options,
-                            request.handle().lifecycle().listeners().after(listener),
-                            sessionMemory);
+                            request.snapshotLoop(),
+                            request.handle().lifecycle().listeners().after(listener));
             SnapshotMeta snapshot = recovered.snapshot();
             if (snapshot != null) {
                 replica.restore(snapshot);
@@ -322,7 +314,7 @@ final class GroupOpener {
             return;
         }
         request.handle().lifecycle().opened(replica);
-        if (request.handle().coreLoop().isDraining()) {
+        if (request.handle().context().coreLoop().isDraining()) {
             request.handle().operator().drainChanged();
         }
     }

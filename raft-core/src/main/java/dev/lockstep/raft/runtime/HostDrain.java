@@ -9,6 +9,7 @@ import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.loop.Callbacks;
+import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.runtime.request.PendingCall;
 import java.util.ArrayList;
@@ -35,21 +36,24 @@ public final class HostDrain {
     private static final int PATIENCE_TIMEOUTS = 4;
 
     private final NodeId self;
-    private final CoreLoops loops;
+    private final List<CoreLoop> loops;
+    private final CoreLoop first;
     private final Collection<GroupHandle> open;
     private final Callbacks callbacks;
     private final Set<PendingCall<LeaderBalance>> calls = new LinkedHashSet<>();
     private boolean closed;
 
-    HostDrain(NodeId self, CoreLoops loops, Collection<GroupHandle> open, Callbacks callbacks) {
+    HostDrain(
+            NodeId self, List<CoreLoop> loops, Collection<GroupHandle> open, Callbacks callbacks) {
         this.self = self;
         this.loops = loops;
+        this.first = loops.get(0);
         this.open = open;
         this.callbacks = callbacks;
     }
 
     public boolean isDraining() {
-        return loops.first().isDraining();
+        return first.isDraining();
     }
 
     /** Starts or ends the drain, and completes when leadership has stopped moving away. */
@@ -57,10 +61,10 @@ public final class HostDrain {
         if (closed) {
             return CompletableFuture.failedFuture(hostClosed());
         }
-        loops.all().forEach(loop -> loop.draining(draining));
+        loops.forEach(loop -> loop.draining(draining));
         Round round = new Round();
         calls.add(round.call);
-        loops.first().post(round::step);
+        first.post(round::step);
         return round.call.future();
     }
 
@@ -86,7 +90,7 @@ public final class HostDrain {
 
     /** One call's pass over the groups. Runs on the first core loop. */
     private final class Round {
-        final PendingCall<LeaderBalance> call = new PendingCall<>(callbacks, loops.first());
+        final PendingCall<LeaderBalance> call = new PendingCall<>(callbacks, first);
         private final List<GroupHandle> groups = new ArrayList<>(open);
         private final Set<GroupHandle> led = new LinkedHashSet<>();
         private final SortedMap<GroupId, NodeId> moved = new TreeMap<>();
@@ -98,7 +102,7 @@ public final class HostDrain {
         }
 
         void step() {
-            long now = loops.first().clock().nanoTime();
+            long now = first.clock().nanoTime();
             int before = notified + moved.size();
             groups.forEach(this::observe);
             for (int i = 0; i < GROUPS_PER_STEP && notified < groups.size(); i++) {
@@ -107,7 +111,7 @@ public final class HostDrain {
             boolean progressed = notified + moved.size() > before;
             progressNanos = progressed ? now : progressNanos;
             if (progressed || (isDraining() && mayStillMove(now - progressNanos))) {
-                loops.first().after(STEP_NANOS, this::step);
+                first.after(STEP_NANOS, this::step);
             } else {
                 complete(call, result());
             }

@@ -17,7 +17,9 @@ import dev.lockstep.raft.runtime.loop.HostFailure;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.replica.AutopilotDriver;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
+import dev.lockstep.raft.runtime.replica.GroupContext;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
+import dev.lockstep.raft.runtime.request.KeepAliveMachine;
 import dev.lockstep.raft.runtime.request.PendingBytes;
 import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.EventLoop;
@@ -236,18 +238,23 @@ public final class HostGroups {
             ProposalValidator validator = new ProposalValidator(machine, holdBack);
             // Request IDs start at a random value, so that a reply sent to an earlier process
             // matches no request of this one.
-            handle =
-                    new GroupHandle(
+            GroupContext context =
+                    new GroupContext(
                             group,
-                            assignment.loop,
+                            assignment.replicas.loop(),
                             groupOptions,
                             assignment.apply,
-                            validator,
                             callbacks,
+                            machine instanceof KeepAliveMachine,
+                            random.nextLong() >>> 1);
+            handle =
+                    new GroupHandle(
+                            context,
+                            assignment.replicas,
+                            validator,
                             new PendingBytes(
                                     pendingBytes,
                                     new GroupAccount(first.budget(), MemoryUse.REQUESTS)),
-                            random.nextLong() >>> 1,
                             this::forget);
             GroupView view = handle.view();
             validator.limitSize(bytes -> capabilities.refusalOfSize(view.configuration(), bytes));
@@ -375,7 +382,7 @@ public final class HostGroups {
                     NotDone.Reason.CLOSED,
                     "this host is closed; group " + group + " was not removed");
         }
-        boolean isOpen = handle != null && !handle.lifecycle().isClosing();
+        boolean isOpen = handle != null && !handle.context().isClosing();
         if (isOpen || removing.containsKey(group)) {
             return new NotDone(
                     NotDone.Reason.REFUSED,

@@ -78,7 +78,7 @@ public final class HostInspector {
 
     /** Returns the connected peers, sorted. */
     public List<NodeId> connectedPeers() {
-        return loops.first().replicas().connectedPeers();
+        return loops.first().peers().connected();
     }
 
     public int mailboxDepth() {
@@ -222,10 +222,10 @@ public final class HostInspector {
         if (view.lagsForFullDisk()) {
             return "cannot serve reads: a full disk has left it without the latest entries";
         }
-        if (ApplyLoops.isStuck(group.applyQueue())) {
+        if (ApplyLoops.isStuck(group.context().applyQueue())) {
             return "has a state machine that is stuck or very slow";
         }
-        if (ApplyLoops.isBlocked(group.applyQueue())) {
+        if (ApplyLoops.isBlocked(group.context().applyQueue())) {
             return "is blocked by another group's state machine, which is stuck or very slow";
         }
         long unapplied = view.commitIndex() - view.appliedIndex();

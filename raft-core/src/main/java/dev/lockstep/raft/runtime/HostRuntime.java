@@ -23,6 +23,7 @@ import dev.lockstep.raft.runtime.monitor.ResourceReports;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.runtime.replica.MemoryReport;
+import dev.lockstep.raft.runtime.replica.Replica;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -212,7 +213,7 @@ public final class HostRuntime {
         queryLoops =
                 new QueryLoops(name -> failStop.observe(workers.loop(name)), parts.applyLoops());
         applyLoops = new ApplyLoops(guarded, parts.applyLoops(), queryLoops, clock);
-        placement = new LoopPlacement(hostLoops.all(), applyLoops, snapshotLoops);
+        placement = new LoopPlacement(hostLoops.replicas(), applyLoops, snapshotLoops);
         LogEventRouter logEvents = new LogEventRouter(hostLoops, store, listener);
         GroupCommitWriter writer =
                 new GroupCommitWriter(
@@ -245,13 +246,10 @@ public final class HostRuntime {
                         placement,
                         attributes,
                         new GroupOpener(
-                                store,
+                                new Replica.Host(store, readLoop, receiveLoop, sessions),
                                 writer,
                                 logLoop,
-                                readLoop,
-                                receiveLoop,
                                 clock,
-                                sessions,
                                 listener,
                                 parts.options()::applyChanges));
         witnesses =
@@ -275,7 +273,7 @@ public final class HostRuntime {
                         hostLoops.first().failureDetector(),
                         attributes);
         Runnable unusedRemoval = resources.add(() -> MemoryReport.of(memory, open.values()));
-        drain = new HostDrain(self.node(), hostLoops, open.values(), callbacks);
+        drain = new HostDrain(self.node(), hostLoops.all(), open.values(), callbacks);
         Refusals refusals = new Refusals(clock);
         transport.start(
                 store.identity(),

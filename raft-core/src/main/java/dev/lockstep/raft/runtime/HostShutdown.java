@@ -215,7 +215,7 @@ final class HostShutdown {
         List<String> stuck =
                 groups.stream()
                         .filter(group -> !group.lifecycle().stopped().isDone())
-                        .map(group -> group.coreLoop().name())
+                        .map(group -> group.context().coreLoop().name())
                         .toList();
         // Prefer the first loop, because groups on the other loops need it in order to stop.
         return stuck.isEmpty() ? "close" : stuck.contains(first) ? first : stuck.get(0);

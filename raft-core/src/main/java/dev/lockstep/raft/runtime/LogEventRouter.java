@@ -94,8 +94,7 @@ final class LogEventRouter implements GroupCommitWriter.Listener {
             publishSpace(store.isFull() ? LogRoom.AT_BOUND : LogRoom.ENOUGH, null);
         }
         for (GroupId group : store.crowding()) {
-            CoreLoop owner = loops.loopOf(group.key());
-            owner.post(() -> owner.replicas().compact(group));
+            loops.postTo(group.key(), owner -> owner.compact(group));
         }
     }
 
@@ -144,7 +143,7 @@ final class LogEventRouter implements GroupCommitWriter.Listener {
 
     @Override
     public void failed(Fault fault) {
-        loops.all().forEach(each -> each.post(() -> each.replicas().fail(fault)));
+        loops.broadcast(each -> each.fail(fault));
     }
 
     private void publishSpace(LogRoom now, @Nullable Fault cause) {
@@ -156,7 +155,7 @@ final class LogEventRouter implements GroupCommitWriter.Listener {
         diskFull = cause;
         // If the groups have shares of the log, each stops at its own.
         LogRoom room = now == LogRoom.AT_BOUND && store.limitBytes() > 0 ? LogRoom.ENOUGH : now;
-        loops.all().forEach(each -> each.post(() -> each.replicas().spaceChanged(room, cause)));
+        loops.broadcast(each -> each.spaceChanged(room, cause));
         if (changed) {
             loops.first()
                     .post(

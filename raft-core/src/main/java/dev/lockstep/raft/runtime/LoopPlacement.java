@@ -6,7 +6,7 @@ import dev.lockstep.raft.runtime.apply.ApplyLoops;
 import dev.lockstep.raft.runtime.apply.ApplyQueue;
 import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.loop.SerialPool;
-import dev.lockstep.raft.runtime.replica.CoreLoop;
+import dev.lockstep.raft.runtime.replica.Replicas;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
  * a reopened group's tasks run after those of its previous replica. Thread-safe.
  */
 final class LoopPlacement {
-    private final List<CoreLoop> coreLoops;
+    private final List<Replicas> coreLoops;
     private final ApplyLoops applyLoops;
     private final SerialPool snapshotLoops;
     private final Map<GroupId, Assignment> assignments = new HashMap<>();
@@ -32,7 +32,7 @@ final class LoopPlacement {
 
     /** The loops of one group. */
     static final class Assignment {
-        final CoreLoop loop;
+        final Replicas replicas;
 
         final ApplyQueue apply;
 
@@ -40,8 +40,8 @@ final class LoopPlacement {
 
         private int holders;
 
-        private Assignment(CoreLoop loop, ApplyQueue apply, GroupTasks snapshot) {
-            this.loop = loop;
+        private Assignment(Replicas replicas, ApplyQueue apply, GroupTasks snapshot) {
+            this.replicas = replicas;
             this.apply = apply;
             this.snapshot = snapshot;
         }
@@ -55,7 +55,7 @@ final class LoopPlacement {
         }
     }
 
-    LoopPlacement(List<CoreLoop> coreLoops, ApplyLoops applyLoops, SerialPool snapshotLoops) {
+    LoopPlacement(List<Replicas> coreLoops, ApplyLoops applyLoops, SerialPool snapshotLoops) {
         this.coreLoops = coreLoops;
         this.applyLoops = applyLoops;
         this.snapshotLoops = snapshotLoops;

@@ -126,7 +126,7 @@ final class NewGroups {
     private boolean advance(
             GroupHandle group, Waiting state, @Nullable List<NodeId> voters, long now) {
         long timeoutNanos = group.options().electionTimeout().toNanos();
-        if (group.lifecycle().refusal() != null) {
+        if (group.context().refusal() != null) {
             group.view().endPending();
             return true;
         }
@@ -138,8 +138,10 @@ final class NewGroups {
                 && !view.isPending()
                 && now - state.queriedNanos >= timeoutNanos) {
             state.queriedNanos = now;
-            List<NodeId> connected = loop.replicas().connectedPeers();
-            group.turn().post(() -> step(group, new Event.FindUnopened(voters, connected)));
+            List<NodeId> connected = loop.peers().connected();
+            group.context()
+                    .turn()
+                    .post(() -> step(group, new Event.FindUnopened(voters, connected)));
         }
         if (view.history() != null) {
             long graceNanos = GRACE_ELECTION_TIMEOUTS * timeoutNanos;
@@ -165,7 +167,7 @@ final class NewGroups {
                 && voters != null
                 && !voters.equals(state.told)
                 && !(voters.isEmpty() && isEarly)) {
-            group.turn().post(() -> tell(group, state, voters));
+            group.context().turn().post(() -> tell(group, state, voters));
         }
         return false;
     }
@@ -179,8 +181,8 @@ final class NewGroups {
 
     /** Runs on the group's loop, and returns whether the replica was open to take the event. */
     static boolean step(GroupHandle group, Event event) {
-        Replica replica = group.coreLoop().replicas().get(group.group().key());
-        if (replica == null || group.lifecycle().refusal() != null) {
+        Replica replica = group.lifecycle().openReplica();
+        if (replica == null || group.context().refusal() != null) {
             return false;
         }
         replica.step(event);

@@ -21,7 +21,7 @@ final class OpeningFaults {
                         ? " has the same key as "
                                 + open.group()
                                 + ", which is open on this host; give it another name"
-                        : open.lifecycle().isClosing()
+                        : open.context().isClosing()
                                 ? " is still being closed on this host; wait for "
                                         + "RaftGroup.stopped before opening it again"
                                 : " is already open on this host";

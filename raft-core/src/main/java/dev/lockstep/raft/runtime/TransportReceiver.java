@@ -91,9 +91,7 @@ final class TransportReceiver implements Transport.Receiver {
             LOG.warn(
                     "The fault of {}'s directory was cleared; the entries that it lacks are sent again",
                     peer.node());
-            loops.all()
-                    .forEach(
-                            each -> each.post(() -> each.replicas().directoryCleared(peer.node())));
+            loops.broadcast(each -> each.directoryCleared(peer.node()));
         }
     }
 
@@ -193,13 +191,13 @@ final class TransportReceiver implements Transport.Receiver {
         LOG.debug("Connected to {}", peer);
         refusals.connected(peer);
         loops.first().post(() -> attributes.connected(peer));
-        loops.all().forEach(each -> each.post(() -> each.replicas().connection(peer, true)));
+        loops.broadcast(each -> each.connection(peer, true));
         witnesses.connected(peer);
     }
 
     @Override
     public void notListening(NodeId peer) {
-        loops.all().forEach(each -> each.post(() -> each.replicas().notListening(peer)));
+        loops.broadcast(each -> each.notListening(peer));
     }
 
     @Override
@@ -207,7 +205,7 @@ final class TransportReceiver implements Transport.Receiver {
         LOG.debug("Disconnected from {}", peer);
         loops.first().post(() -> failureDetector.disconnected(peer));
         loops.first().post(() -> attributes.disconnected(peer));
-        loops.all().forEach(each -> each.post(() -> each.replicas().connection(peer, false)));
+        loops.broadcast(each -> each.connection(peer, false));
     }
 
     @Override

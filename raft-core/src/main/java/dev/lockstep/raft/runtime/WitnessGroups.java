@@ -80,7 +80,7 @@ public final class WitnessGroups {
             active = true;
             loop.post(
                     () -> {
-                        loop.replicas().connectedPeers().forEach(this::connected);
+                        loop.peers().connected().forEach(this::connected);
                         review();
                     });
         }
@@ -129,7 +129,9 @@ public final class WitnessGroups {
                 && !from.isWitness()
                 && state.founding() == null
                 && founders.contains(from.node())) {
-            group.turn().post(() -> NewGroups.step(group, new Event.ClusterVoters(founders)));
+            group.context()
+                    .turn()
+                    .post(() -> NewGroups.step(group, new Event.ClusterVoters(founders)));
         }
         return false;
     }
@@ -172,7 +174,7 @@ public final class WitnessGroups {
 
     /** Asks, once per election timeout, who still runs the groups that have no leader. */
     private void review() {
-        List<NodeId> connected = loop.replicas().connectedPeers();
+        List<NodeId> connected = loop.peers().connected();
         lacking = new HashMap<>();
         open.forEach(
                 (key, group) -> {

@@ -22,6 +22,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.apply.ApplyLoops;
+import dev.lockstep.raft.runtime.apply.ApplyQueue;
 import dev.lockstep.raft.runtime.apply.ProposalValidator;
 import dev.lockstep.raft.runtime.apply.QueryLoops;
 import dev.lockstep.raft.runtime.apply.SessionMemory;
@@ -31,9 +32,11 @@ import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.monitor.FlightRecorder;
 import dev.lockstep.raft.runtime.monitor.LogRateLimiter;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
+import dev.lockstep.raft.runtime.replica.GroupContext;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.runtime.replica.RecordingTransport;
 import dev.lockstep.raft.runtime.replica.Replica;
+import dev.lockstep.raft.runtime.replica.Replicas;
 import dev.lockstep.raft.runtime.request.PendingBytes;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -71,6 +74,7 @@ class GroupOpenerTest {
     private boolean throwsOnce;
     private final CoreLoop coreLoop =
             RecordingTransport.coreLoop(clock, new ArrayList<>(), RaftMetrics.NONE);
+    private final Replicas replicas = new Replicas(coreLoop);
     private final LogStore store =
             (LogStore)
                     Proxy.newProxyInstance(
@@ -82,13 +86,15 @@ class GroupOpenerTest {
                     store, loop, clock, 1, new Disk(), RaftMetrics.NONE, FlightRecorder::noSync);
     private final GroupOpener openings =
             new GroupOpener(
-                    store,
+                    new Replica.Host(
+                            store,
+                            loop,
+                            loop,
+                            new SessionMemory(
+                                    () -> 1 << 20, members -> new MemberCapabilities(0, 1 << 20))),
                     writer,
                     loop,
-                    loop,
-                    loop,
                     clock,
-                    new SessionMemory(() -> 1 << 20, members -> new MemberCapabilities(0, 1 << 20)),
                     new RaftListener() {},
                     handle -> {});
 
@@ -212,16 +218,21 @@ class GroupOpenerTest {
 
     private GroupHandle handle(String name) {
         GroupId group = GroupId.of(name);
-        return new GroupHandle(
-                group,
-                coreLoop,
-                OPTIONS,
+        ApplyQueue queue =
                 new ApplyLoops(apply -> loop, 1, new QueryLoops(query -> loop, 1), clock)
-                        .queue(group),
+                        .queue(group);
+        return new GroupHandle(
+                new GroupContext(
+                        group,
+                        coreLoop,
+                        OPTIONS,
+                        queue,
+                        new Callbacks(Runnable::run, null),
+                        false,
+                        1),
+                replicas,
                 new ProposalValidator(new Machine(), null),
-                new Callbacks(Runnable::run, null),
                 new PendingBytes(new LongAdder()),
-                1,
                 closed::add);
     }
 
@@ -263,7 +274,7 @@ class GroupOpenerTest {
         }
         assertThat(end).isCompleted();
         assertThat(closed).containsExactly(group);
-        assertThat(coreLoop.replicas().get(group.group().key())).isNull();
+        assertThat(replicas.get(group.group().key())).isNull();
     }
 
     /** The core has lost effects, so later ones would run after a gap. */
@@ -276,8 +287,8 @@ class GroupOpenerTest {
         }
         thrownByEffect = new AssertionError("thrown by a test");
         throwsOnce = true;
-        Replica replica = Objects.requireNonNull(coreLoop.replicas().get(group.group().key()));
-        group.turn().post(() -> replica.step(new Event.Resign()));
+        Replica replica = Objects.requireNonNull(replicas.get(group.group().key()));
+        group.context().turn().post(() -> replica.step(new Event.Resign()));
         loop.runAll();
         assertThat(thrownByEffect).isNull();
 

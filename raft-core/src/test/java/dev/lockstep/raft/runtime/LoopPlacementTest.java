@@ -6,8 +6,8 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.runtime.apply.ApplyLoops;
 import dev.lockstep.raft.runtime.apply.QueryLoops;
 import dev.lockstep.raft.runtime.loop.SerialPool;
-import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.runtime.replica.RecordingTransport;
+import dev.lockstep.raft.runtime.replica.Replicas;
 import dev.lockstep.raft.spi.Clock;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -19,8 +19,10 @@ class LoopPlacementTest {
     private final ManualLoop first = new ManualLoop();
     private final ManualLoop second = new ManualLoop();
     private final ManualLoop snapshots = new ManualLoop();
-    private final List<CoreLoop> loops =
-            List.of(RecordingTransport.coreLoop(), RecordingTransport.coreLoop());
+    private final List<Replicas> loops =
+            List.of(
+                    new Replicas(RecordingTransport.coreLoop()),
+                    new Replicas(RecordingTransport.coreLoop()));
     private final LoopPlacement placement =
             new LoopPlacement(
                     loops,
@@ -36,8 +38,8 @@ class LoopPlacementTest {
         assertThat(placement.assign(ONE).apply.scheduler().loop()).isSameAs(first);
         assertThat(placement.assign(GroupId.of("two")).apply.scheduler().loop()).isSameAs(second);
         assertThat(placement.assign(GroupId.of("three")).apply.scheduler().loop()).isSameAs(first);
-        assertThat(placement.assign(ONE).loop).isSameAs(loops.get(0));
-        assertThat(placement.assign(GroupId.of("two")).loop).isSameAs(loops.get(1));
+        assertThat(placement.assign(ONE).replicas).isSameAs(loops.get(0));
+        assertThat(placement.assign(GroupId.of("two")).replicas).isSameAs(loops.get(1));
     }
 
     @Test

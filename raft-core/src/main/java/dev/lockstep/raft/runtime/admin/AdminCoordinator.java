@@ -11,13 +11,13 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
-import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.loop.MessageSender;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
+import dev.lockstep.raft.runtime.options.OptionsSource;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyFields;
 import dev.lockstep.raft.spi.EventLoop;
@@ -43,7 +43,6 @@ public final class AdminCoordinator {
     private static final int REPLY_MARGIN_DIVISOR = 4;
 
     private final CoreScheduler loop;
-    private RaftOptions options;
     private final ReplicaId self;
     private final Owner replica;
     private final GroupView view;
@@ -53,7 +52,7 @@ public final class AdminCoordinator {
     private @Nullable ReplicaId leader;
 
     /** The replica that runs the requests. */
-    public interface Owner extends MessageSender {
+    public interface Owner extends OptionsSource, MessageSender {
         /** Delivers an event to the core. */
         void step(Event event);
 
@@ -61,14 +60,8 @@ public final class AdminCoordinator {
         Map<NodeId, Boolean> connections();
     }
 
-    public AdminCoordinator(
-            CoreScheduler loop,
-            RaftOptions options,
-            ReplicaId self,
-            Owner replica,
-            GroupView view) {
+    public AdminCoordinator(CoreScheduler loop, ReplicaId self, Owner replica, GroupView view) {
         this.loop = loop;
-        this.options = options;
         this.self = self;
         this.replica = replica;
         this.view = view;
@@ -119,7 +112,10 @@ public final class AdminCoordinator {
         // never happen.
         long expiryNanos =
                 loop.clock().nanoTime()
-                        + options.electionTimeout().multipliedBy(TRANSFER_TIMEOUTS).toNanos();
+                        + replica.options()
+                                .electionTimeout()
+                                .multipliedBy(TRANSFER_TIMEOUTS)
+                                .toNanos();
         at(
                 Math.min(expiryNanos, untilNanos),
                 () -> requests().transfers.unknown(id, "no successor was seen in time"));
@@ -142,8 +138,8 @@ public final class AdminCoordinator {
         // earlier.
         long marginNanos =
                 Math.min(
-                        options.electionTimeout().toNanos(),
-                        options.proposalTimeout().toNanos() / REPLY_MARGIN_DIVISOR);
+                        replica.options().electionTimeout().toNanos(),
+                        replica.options().proposalTimeout().toNanos() / REPLY_MARGIN_DIVISOR);
         requests().changes.add(id, change, waiter, untilNanos - marginNanos);
         if (stopped != null) {
             requests().changes.refused(id, "this replica has stopped: " + stopped);
@@ -184,7 +180,8 @@ public final class AdminCoordinator {
                         loop.clock().nanoTime());
         submit(id, change);
         loop.after(
-                options.proposalTimeout()
+                replica.options()
+                        .proposalTimeout()
                         .multipliedBy(REPLY_MARGIN_DIVISOR - 1)
                         .dividedBy(REPLY_MARGIN_DIVISOR)
                         .toNanos(),
@@ -233,7 +230,7 @@ public final class AdminCoordinator {
     private void requestLater(long id) {
         unlessSuperseded(
                 id,
-                options.heartbeatInterval(),
+                replica.options().heartbeatInterval(),
                 () -> {
                     if (requests().changes.mayRetry(id, loop.clock().nanoTime())) {
                         request(id);
@@ -245,7 +242,7 @@ public final class AdminCoordinator {
     private void resendLater(ReplicaId to, RequestChange request) {
         unlessSuperseded(
                 request.id(),
-                options.electionTimeout(),
+                replica.options().electionTimeout(),
                 () -> {
                     if (replica.sendSoon(to, request)) {
                         requests().changes.resent(request.id());
@@ -337,7 +334,7 @@ public final class AdminCoordinator {
         List<Long> ids = requests().changes.heldBy(former);
         if (!ids.isEmpty()) {
             loop.after(
-                    options.electionTimeout().toNanos(),
+                    replica.options().electionTimeout().toNanos(),
                     () -> {
                         if (!former.equals(leader)) {
                             requests()
@@ -414,9 +411,5 @@ public final class AdminCoordinator {
         requests().changes.abandonAll(self + " stopped");
         takeAwaitingLeader().forEach(waiter -> waiter.fail(why));
         requests().awaitingVoter.failAll(why);
-    }
-
-    public void changeOptions(RaftOptions next) {
-        options = next;
     }
 }

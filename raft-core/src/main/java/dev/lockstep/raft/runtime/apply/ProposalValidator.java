@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.QuotaUse;
+import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.runtime.request.CommandSizeLimit;
@@ -35,8 +36,28 @@ public final class ProposalValidator {
         sizeLimit = limit;
     }
 
+    /** Returns the failure for a command that is too large, invalid or held back, or null. */
+    public @Nullable NotDone refusal(Payload command, RaftOptions options) {
+        NotDone tooLarge = aboveLimit(command, options);
+        return tooLarge == null ? refusal(command) : tooLarge;
+    }
+
+    /** Returns the failure for a command or query above {@code maxPayloadBytes}, or null. */
+    public static @Nullable NotDone aboveLimit(Payload payload, RaftOptions options) {
+        if (payload.size() <= options.maxPayloadBytes()) {
+            return null;
+        }
+        return new NotDone(
+                NotDone.Reason.TOO_LARGE,
+                "the payload of "
+                        + payload.size()
+                        + " bytes exceeds the limit of "
+                        + options.maxPayloadBytes()
+                        + " bytes (maxPayloadBytes); nothing was done");
+    }
+
     /** Returns the failure for a command that is invalid or held back, or null. */
-    public @Nullable NotDone refusal(Payload command) {
+    private @Nullable NotDone refusal(Payload command) {
         try {
             machine.validateProposal(command);
         } catch (Throwable e) {

@@ -2,7 +2,7 @@ package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.applied.SessionChange;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.runtime.options.OptionsSource;
 import java.util.function.Consumer;
 
 /**
@@ -15,7 +15,7 @@ public final class SessionExpiry {
 
     private static final long MIN_INTERVAL_NANOS = 5_000_000;
 
-    private RaftOptions options;
+    private final OptionsSource source;
     private final Applier applier;
     private final Consumer<Payload> proposer;
     private final long intervalNanos;
@@ -31,14 +31,14 @@ public final class SessionExpiry {
     private long checkedNanos;
 
     /** Creates the timer. {@code proposer} receives the entry's payload on the apply thread. */
-    public SessionExpiry(RaftOptions options, Applier applier, Consumer<Payload> proposer) {
-        this.options = options;
+    public SessionExpiry(OptionsSource source, Applier applier, Consumer<Payload> proposer) {
+        this.source = source;
         this.applier = applier;
         this.proposer = proposer;
         this.intervalNanos =
                 Math.max(
                         MIN_INTERVAL_NANOS,
-                        options.sessionTimeout().toNanos() / CHECKS_PER_TIMEOUT);
+                        source.options().sessionTimeout().toNanos() / CHECKS_PER_TIMEOUT);
     }
 
     /** Records whether this replica is the leader. */
@@ -65,13 +65,14 @@ public final class SessionExpiry {
         boolean inFlight =
                 checking
                         || (proposedAtIndex == appliedIndex
-                                && nowNanos - checkedNanos < options.electionTimeout().toNanos());
+                                && nowNanos - checkedNanos
+                                        < source.options().electionTimeout().toNanos());
         if (inFlight || !applier.hasSessions()) {
             return;
         }
         checking = true;
         checkedNanos = nowNanos;
-        long idleMillis = Math.max(1, options.sessionTimeout().toMillis());
+        long idleMillis = Math.max(1, source.options().sessionTimeout().toMillis());
         applier.checkIdleSessions(
                 entryMillis,
                 idleMillis,
@@ -82,9 +83,5 @@ public final class SessionExpiry {
                     }
                     checking = false;
                 });
-    }
-
-    public void changeOptions(RaftOptions next) {
-        options = next;
     }
 }

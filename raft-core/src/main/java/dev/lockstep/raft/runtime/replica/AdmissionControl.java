@@ -6,10 +6,14 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.log.HostLogMemory;
 import dev.lockstep.raft.runtime.loop.CallbackBacklog;
 import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.options.OptionsSource;
 import dev.lockstep.raft.runtime.request.DrainRate;
 import dev.lockstep.raft.runtime.request.PendingBytes;
+import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.MemoryBudget;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
@@ -35,8 +39,10 @@ final class AdmissionControl {
             AtomicLongFieldUpdater.newUpdater(AdmissionControl.class, "otherBytes");
 
     private final GroupId group;
-    private final CoreLoop loop;
-    private volatile RaftOptions options;
+    private final Clock clock;
+    private final MemoryBudget budget;
+    private final HostLogMemory logMemory;
+    private final OptionsSource source;
     private final GroupView view;
     private final PendingBytes pendingBytes;
     private final CallbackBacklog callbacks;
@@ -94,15 +100,19 @@ final class AdmissionControl {
 
     AdmissionControl(
             GroupId group,
-            CoreLoop loop,
-            RaftOptions options,
+            Clock clock,
+            MemoryBudget budget,
+            HostLogMemory logMemory,
+            OptionsSource source,
             GroupView view,
             PendingBytes pendingBytes,
             CallbackBacklog callbacks,
             DrainRate drainRate) {
         this.group = group;
-        this.loop = loop;
-        this.options = options;
+        this.clock = clock;
+        this.budget = budget;
+        this.logMemory = logMemory;
+        this.source = source;
         this.view = view;
         this.pendingBytes = pendingBytes;
         this.callbacks = callbacks;
@@ -127,6 +137,7 @@ final class AdmissionControl {
         if (!pendingBytes.fitsBudget(weight, essential)) {
             return refusal(Limit.MEMORY);
         }
+        RaftOptions options = source.options();
         long before = pendingBytes.getAndAdd(weight);
         long allowance = essential ? Allowance.bytes(options) : 0;
         boolean groupIsFull = before > 0 && before + weight - allowance > options.maxPendingBytes();
@@ -145,7 +156,7 @@ final class AdmissionControl {
 
     /** Returns the refusal of a read that has no query and no deadline, or null. */
     @Nullable Overloaded refusalOfBarrier() {
-        if (pendingBytes.get() > options.maxPendingBytes()) {
+        if (pendingBytes.get() > source.options().maxPendingBytes()) {
             return refusal(Limit.GROUP_PENDING);
         }
         return pendingBytes.fitsBudget(0, true) ? null : refusal(Limit.MEMORY);
@@ -198,7 +209,7 @@ final class AdmissionControl {
                         : new LeaderRefusal(
                                 cause,
                                 Duration.ZERO,
-                                repeatUntil(cause.retryAfter(), loop.clock().nanoTime()));
+                                repeatUntil(cause.retryAfter(), clock.nanoTime()));
     }
 
     /** Records a remote leader's overload refusal and retry hint. Called on the core loop. */
@@ -213,9 +224,7 @@ final class AdmissionControl {
 
     private @Nullable LeaderRefusal standingRefusal() {
         LeaderRefusal refusal = leaderRefusal;
-        return refusal != null && loop.clock().nanoTime() - refusal.untilNanos() < 0
-                ? refusal
-                : null;
+        return refusal != null && clock.nanoTime() - refusal.untilNanos() < 0 ? refusal : null;
     }
 
     private boolean leads() {
@@ -227,12 +236,12 @@ final class AdmissionControl {
      * overfull.
      */
     boolean isCacheOverfull() {
-        return leads() && view.uncommittedBytes() > 0 && loop.logMemory().isOverfull();
+        return leads() && view.uncommittedBytes() > 0 && logMemory.isOverfull();
     }
 
     /** Estimates the time until half of the pending bytes have completed. */
     Duration retryHint() {
-        return drainRate.timeToDrainHalf(pendingBytes.get(), loop.clock().nanoTime());
+        return drainRate.timeToDrainHalf(pendingBytes.get(), clock.nanoTime());
     }
 
     private Duration retryAfter(Duration leadersHint, long nowNanos) {
@@ -250,7 +259,8 @@ final class AdmissionControl {
             return standing == null ? null : refusal(Limit.LEADER);
         }
         long uncommitted = proposedBytes - settledBytes;
-        if (BacklogLimits.areExceeded(options, uncommitted, view.unappliedBytes(), weight)) {
+        if (BacklogLimits.areExceeded(
+                source.options(), uncommitted, view.unappliedBytes(), weight)) {
             return refusal(Limit.LEADER);
         }
         return isCacheOverfull() ? refusal(Limit.HOST_ENTRIES) : null;
@@ -258,7 +268,7 @@ final class AdmissionControl {
 
     /** Returns the exception for a request refused now. */
     Overloaded refusal(Limit limit) {
-        long nowNanos = loop.clock().nanoTime();
+        long nowNanos = clock.nanoTime();
         CachedRefusal cached = last;
         if (cached == null
                 || cached.limit() != limit
@@ -270,6 +280,7 @@ final class AdmissionControl {
     }
 
     private String describe(Limit limit) {
+        RaftOptions options = source.options();
         return switch (limit) {
             case GROUP_PENDING -> "maxPendingBytes is " + options.maxPendingBytes();
             case HOST_PENDING ->
@@ -278,12 +289,12 @@ final class AdmissionControl {
                     "the entries in flight exceed hostCacheBytes plus hostPendingBytes";
             case MEMORY ->
                     "requests fill their share of the memory budget (memoryBytes is "
-                            + loop.budget().limitBytes()
+                            + budget.limitBytes()
                             + ")";
             case CALLBACKS ->
                     "results that wait for a slow or blocked callback fill their share of the memory"
                             + " budget (memoryBytes is "
-                            + loop.budget().limitBytes()
+                            + budget.limitBytes()
                             + ")";
             case LEADER ->
                     leads()
@@ -312,7 +323,8 @@ final class AdmissionControl {
                 retryAfter);
     }
 
-    void changeOptions(RaftOptions next) {
-        options = next;
+    /** Returns the size of the group's pending requests. */
+    PendingBytes pendingBytes() {
+        return pendingBytes;
     }
 }

@@ -55,13 +55,13 @@ final class ApplyTracker implements Applier.Listener {
         }
     }
 
-    ApplyTracker(CoreDriver driver, GroupHandle handle, AppendedProposals proposals) {
+    ApplyTracker(CoreDriver driver, GroupContext context, AppendedProposals proposals) {
         this.driver = driver;
         this.core = driver.core();
         this.proposals = proposals;
-        this.turn = handle.turn();
-        this.view = handle.view();
-        this.queue = handle.applyQueue();
+        this.turn = context.turn();
+        this.view = context.view();
+        this.queue = context.applyQueue();
     }
 
     /** Returns the last index submitted to the applier, in a batch or a snapshot. */

@@ -120,7 +120,7 @@ public final class AutopilotDriver implements RaftListener {
     public void leadershipTaken(GroupId group, long term) {
         sampledQuiescent = List.of();
         sampledStalled = List.of();
-        startInterval(term, handle.clock().nanoTime());
+        startInterval(term, handle.context().clock().nanoTime());
     }
 
     @Override
@@ -138,7 +138,7 @@ public final class AutopilotDriver implements RaftListener {
         sampledNanos = now;
         sampledCommit = core.commitIndex();
         long end = (Math.floorDiv(now + intervalNanos / 2, intervalNanos) + 1) * intervalNanos;
-        timer = handle.coreLoop().at(end, () -> endInterval(term));
+        timer = handle.context().coreLoop().at(end, () -> endInterval(term));
     }
 
     private void endInterval(long term) {
@@ -149,7 +149,7 @@ public final class AutopilotDriver implements RaftListener {
                 || configuration == null) {
             return;
         }
-        long now = handle.clock().nanoTime();
+        long now = handle.context().clock().nanoTime();
         List<PeerProgress> peers = core.peers(now);
         List<MemberSample> samples = peers.stream().map(peer -> sample(peer, now)).toList();
         boolean paused = now - sampledNanos > PAUSE_INTERVALS * intervalNanos;
@@ -166,8 +166,8 @@ public final class AutopilotDriver implements RaftListener {
 
     private MemberSample sample(PeerProgress peer, long now) {
         ReplicaId member = peer.replica();
-        Replicas hosts = handle.coreLoop().replicas();
-        boolean connected = hosts.connections().getOrDefault(member.node(), true);
+        PeerConnections hosts = handle.context().coreLoop().peers();
+        boolean connected = hosts.states().getOrDefault(member.node(), true);
         boolean reconnected = hosts.hasConnectedSince(member.node(), sampledNanos);
         boolean quiescent = isQuiescent(member) || sampledQuiescent.contains(member);
         boolean responded =
@@ -207,7 +207,9 @@ public final class AutopilotDriver implements RaftListener {
     }
 
     private void request(MembershipChange change, long untilNanos) {
-        handle.log().warn(LOG, "{}: autopilot requests {}", handle.group(), change.steps());
+        handle.context()
+                .log()
+                .warn(LOG, "{}: autopilot requests {}", handle.group(), change.steps());
         Waiter<Configuration> waiter = new Waiter<>(Runnable::run);
         CompletableFuture<?> unused =
                 waiter.future().whenComplete((made, cause) -> logOutcome(change, cause));
@@ -220,9 +222,12 @@ public final class AutopilotDriver implements RaftListener {
 
     private void logOutcome(MembershipChange change, @Nullable Throwable cause) {
         if (cause == null) {
-            handle.log().info(LOG, "{}: autopilot completed {}", handle.group(), change.steps());
+            handle.context()
+                    .log()
+                    .info(LOG, "{}: autopilot completed {}", handle.group(), change.steps());
         } else {
-            handle.log()
+            handle.context()
+                    .log()
                     .warn(
                             LOG,
                             "{}: autopilot could not confirm {} and retries if it is still needed: {}",

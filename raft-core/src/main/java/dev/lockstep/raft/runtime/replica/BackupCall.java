@@ -18,7 +18,9 @@ import java.util.function.BiFunction;
 
 /** Starts an online backup: a linearizable read barrier, then a request for a full snapshot. */
 record BackupCall<T>(
-        GroupHandle group,
+        GroupContext group,
+        GroupLifecycle lifecycle,
+        AdmissionControl admission,
         HostIdentity host,
         BiFunction<BackupStream, SpaceGuard.Volumes, T> mapper,
         Waiter<T> waiter) {
@@ -42,20 +44,19 @@ record BackupCall<T>(
                         null,
                         group.clock().nanoTime(),
                         deadlineNanos,
-                        group.pendingBytes());
+                        admission.pendingBytes());
         barrier.bypassCallbackExecutor();
         DerivedCall.whenComplete(
                 barrier.future(),
                 waiter.future(),
                 (index, cause) -> {
                     if (cause == null) {
-                        group.lifecycle()
-                                .submit(false, open -> snapshot(open, index), waiter::fail);
+                        lifecycle.submit(false, open -> snapshot(open, index), waiter::fail);
                     } else {
                         waiter.fail((RaftException) cause);
                     }
                 });
-        group.admission().accept(barrier.weightBytes());
+        admission.accept(barrier.weightBytes());
         replica.requests().read(barrier, ReadLevel.LINEARIZABLE);
     }
 

@@ -16,12 +16,14 @@ import org.jspecify.annotations.Nullable;
  * first known.
  */
 public final class CatchUpCheck {
-    private final GroupHandle group;
+    private final GroupContext group;
+    private final GroupLifecycle lifecycle;
     private boolean started;
     private volatile boolean caughtUp;
 
-    CatchUpCheck(GroupHandle group) {
+    CatchUpCheck(GroupContext group, GroupLifecycle lifecycle) {
         this.group = group;
+        this.lifecycle = lifecycle;
     }
 
     /** Starts the check unless it has been started. Called on the group's core loop. */
@@ -44,9 +46,7 @@ public final class CatchUpCheck {
     }
 
     private void check() {
-        if (caughtUp
-                || group.lifecycle().refusal() != null
-                || group.view().roleView().role() == Role.HALTED) {
+        if (caughtUp || group.refusal() != null || group.view().roleView().role() == Role.HALTED) {
             return;
         }
         // The barrier bypasses the application's executor, and does not count as pending work that
@@ -61,14 +61,15 @@ public final class CatchUpCheck {
                         Long.MAX_VALUE,
                         new PendingBytes(new LongAdder()));
         CompletableFuture<Long> unused =
-                group.start(barrier, ReadLevel.LINEARIZABLE)
+                lifecycle
+                        .submit(barrier, ReadLevel.LINEARIZABLE)
                         .whenComplete((index, failure) -> ended(failure));
     }
 
     private void ended(@Nullable Throwable failure) {
         if (failure == null) {
             group.turn().post(() -> {}); // an idle group would keep the barrier until its next turn
-        } else if (group.lifecycle().refusal() == null) {
+        } else if (group.refusal() == null) {
             group.coreLoop().after(group.options().heartbeatInterval().toNanos(), this::check);
         }
     }

@@ -1,7 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.core.RaftCore;
-import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
@@ -10,7 +9,6 @@ import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.apply.ScheduleReader;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.request.Completion;
-import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.spi.ScheduledCommand;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +39,7 @@ final class CommandScheduler {
     private static final long MAX_WAIT_MILLIS = TimeUnit.DAYS.toMillis(1);
 
     private final CoreDriver driver;
-    private final GroupHandle handle;
+    private final GroupContext context;
     private final ReplicaRequests requests;
     private final Applier applier;
     private final long term;
@@ -79,12 +77,12 @@ final class CommandScheduler {
 
     CommandScheduler(
             CoreDriver driver,
-            GroupHandle handle,
+            GroupContext context,
             ReplicaRequests requests,
             Applier applier,
             long term) {
         this.driver = driver;
-        this.handle = handle;
+        this.context = context;
         this.requests = requests;
         this.applier = applier;
         this.term = term;
@@ -97,7 +95,7 @@ final class CommandScheduler {
     /** Returns a reader that reports to this scheduler. */
     ScheduleReader newReader() {
         return new ScheduleReader(
-                term, handle.clock(), reading -> handle.turn().post(() -> onReading(reading)));
+                term, context.clock(), reading -> context.turn().post(() -> onReading(reading)));
     }
 
     /** Returns when the next {@link #drain} is needed, or {@code Long.MAX_VALUE}. */
@@ -117,7 +115,7 @@ final class CommandScheduler {
                 || busy
                 || !leads()
                 || driver.core().appliedIndex() < awaitedIndex
-                || handle.lifecycle().isClosing()) {
+                || context.isClosing()) {
             confirmed = false;
             return;
         }
@@ -180,20 +178,11 @@ final class CommandScheduler {
         attempted = command;
         busy = true;
         Attempt attempt = new Attempt(command.dueMillis());
-        NotDone refusal = handle.refusalOfCommand(command.command());
+        NotDone refusal = requests.proposeScheduled(command.command(), attempt);
         if (refusal != null) {
             reportRefusal(refusal);
             attempt.notDone(refusal);
-            return;
         }
-        Proposal proposal =
-                new Proposal(
-                        handle.nextId(),
-                        command.command().compact(),
-                        attempt,
-                        handle.deadlineNanos());
-        handle.admission().accept(proposal.weightBytes());
-        requests.propose(proposal.relayed(ForwardProposal.URGENT_STREAM, 0, 0));
     }
 
     private void onApplied() {
@@ -252,7 +241,7 @@ final class CommandScheduler {
         }
 
         private void end(Runnable outcome) {
-            handle.turn()
+            context.turn()
                     .post(
                             () -> {
                                 if (!ended) {
@@ -268,13 +257,13 @@ final class CommandScheduler {
     private void reportFailure(Throwable failure) {
         if (!reportedFailure) {
             reportedFailure = true;
-            handle.log()
+            context.log()
                     .error(
                             LOG,
                             "{}: the state machine threw when asked for its next scheduled command."
                                     + " No timer runs while it throws; other commands are not"
                                     + " affected. Fix nextScheduledCommand or nextScheduledPayload",
-                            handle.group(),
+                            context.group(),
                             failure);
         }
     }
@@ -282,12 +271,12 @@ final class CommandScheduler {
     private void reportRefusal(NotDone refusal) {
         if (!reportedRefusal) {
             reportedRefusal = true;
-            handle.log()
+            context.log()
                     .warn(
                             LOG,
                             "{}: a scheduled command was refused. It is retried, and later timers"
                                     + " wait for it. Cause: {}",
-                            handle.group(),
+                            context.group(),
                             refusal.getMessage());
         }
     }
@@ -295,7 +284,7 @@ final class CommandScheduler {
     private void reportStuck(ScheduledCommand<Payload> command) {
         if (!reportedStuck) {
             reportedStuck = true;
-            handle.log()
+            context.log()
                     .warn(
                             LOG,
                             "{}: the command scheduled for log time {} has run {} times and is still"
@@ -303,7 +292,7 @@ final class CommandScheduler {
                                     + " Make it remove or move its deadline, also when its timestamp"
                                     + " equals the deadline. If it works in batches, use"
                                     + " ScheduledCommand.withBacklog",
-                            handle.group(),
+                            context.group(),
                             command.dueMillis(),
                             runs);
         }

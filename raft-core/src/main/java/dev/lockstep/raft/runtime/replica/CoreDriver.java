@@ -14,6 +14,7 @@ import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.StatusPublisher;
+import dev.lockstep.raft.runtime.options.OptionsSource;
 import dev.lockstep.raft.runtime.time.LogClockSync;
 import java.util.List;
 import org.slf4j.Logger;
@@ -23,11 +24,11 @@ import org.slf4j.Logger;
  * passes through this class; the parts of a replica read the core, append proposals and drain
  * effects directly. Confined to the core loop unless noted.
  */
-final class CoreDriver {
+final class CoreDriver implements OptionsSource {
     private static final Logger LOG = Loggers.of(CoreDriver.class);
 
     private final RaftCore core;
-    private final GroupHandle handle;
+    private final GroupContext context;
     private final CoreLoop loop;
     private final GroupTurn turn;
     private final LogClockSync logTime;
@@ -52,18 +53,19 @@ final class CoreDriver {
 
     CoreDriver(
             RaftCore core,
-            GroupHandle handle,
+            GroupContext context,
             LogClockSync logTime,
             StatusPublisher publisher,
             ReplicaQuiescence.Connections connections,
             RaftOptions options) {
         this.core = core;
-        this.handle = handle;
-        this.loop = handle.coreLoop();
-        this.turn = handle.turn();
+        this.context = context;
+        this.loop = context.coreLoop();
+        this.turn = context.turn();
         this.logTime = logTime;
         this.options = options;
-        this.quiescence = new ReplicaQuiescence(handle.group(), this, loop, publisher, connections);
+        this.quiescence =
+                new ReplicaQuiescence(context.group(), this, loop, publisher, connections);
     }
 
     RaftCore core() {
@@ -78,8 +80,9 @@ final class CoreDriver {
         return quiescence;
     }
 
-    /** Returns the options that the core has. The handle learns of a change earlier. */
-    RaftOptions options() {
+    /** Returns the options that the core has. The context learns of a change earlier. */
+    @Override
+    public RaftOptions options() {
         return options;
     }
 
@@ -183,7 +186,7 @@ final class CoreDriver {
                 new Fault(
                         Fault.Code.BUG,
                         "group "
-                                + handle.group()
+                                + context.group()
                                 + " on "
                                 + core.self()
                                 + " stopped after an internal error: "
@@ -192,11 +195,11 @@ final class CoreDriver {
         readClocks();
         isTickDue = true;
         core.step(clockNanos, clockWallMillis, new Event.Failed(fault));
-        handle.log()
+        context.log()
                 .error(
                         LOG,
                         "Group {} on {} stopped after an internal error",
-                        handle.group(),
+                        context.group(),
                         core.self(),
                         bug);
     }
@@ -233,7 +236,7 @@ final class CoreDriver {
     }
 
     void updateSlowdown(long now) {
-        core.slowdown(loop.replicas().delays().slowdown(core, handle.view().configuration(), now));
+        core.slowdown(loop.peers().delays().slowdown(core, context.view().configuration(), now));
     }
 
     /** Reads both clocks together, or the time between the readings would count as an offset. */
@@ -243,9 +246,7 @@ final class CoreDriver {
     }
 
     List<Event.SlowLink> slowLinks(long now) {
-        return loop.failureDetector()
-                .links()
-                .slowLinks(loop.replicas().connections().keySet(), now);
+        return loop.failureDetector().links().slowLinks(loop.peers().states().keySet(), now);
     }
 
     /** Returns whether this host has stalled, so that messages from peers may still be unread. */

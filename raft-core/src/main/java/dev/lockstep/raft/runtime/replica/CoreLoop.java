@@ -50,6 +50,9 @@ public final class CoreLoop implements CoreScheduler {
     /** The most mailbox tasks that run before effects are drained. */
     private static final int BATCH = 1024;
 
+    /** The heartbeats and elections of fewer groups cannot keep a loop overloaded. */
+    private static final int MANY_REPLICAS = 32;
+
     private final Clock clock;
     private final Transport transport;
     private final RaftMetrics metrics;
@@ -71,11 +74,14 @@ public final class CoreLoop implements CoreScheduler {
 
     private boolean isStepping;
 
-    private final Replicas replicas = new Replicas(this);
+    private final PeerConnections peers = new PeerConnections();
     final DueTurns due = new DueTurns();
 
     /** The turn of each open replica. All loops of a host share one table. */
     private final Map<Long, GroupTurn> owners;
+
+    /** The number of this loop's entries in {@link #owners}. */
+    private int replicas;
 
     /** Whether queued messages await {@link #endOfBatch}. Confined to the transport's loop. */
     private boolean hasUnannouncedMessages;
@@ -280,8 +286,21 @@ public final class CoreLoop implements CoreScheduler {
         return timerBarrier;
     }
 
-    Map<Long, GroupTurn> owners() {
-        return owners;
+    /** Starts to route a group's messages to the turn of its open replica. */
+    void register(long group, GroupTurn turn) {
+        owners.put(group, turn);
+        replicas++;
+    }
+
+    void unregister(long group, GroupTurn turn) {
+        if (owners.remove(group, turn)) {
+            replicas--;
+        }
+    }
+
+    /** Returns whether this loop has enough groups to need protection from election storms. */
+    boolean hasManyReplicas() {
+        return replicas >= MANY_REPLICAS;
     }
 
     /** Returns the host's loop on which the group's replica is open, or null. Thread-safe. */
@@ -290,8 +309,8 @@ public final class CoreLoop implements CoreScheduler {
         return turn == null ? null : turn.loop();
     }
 
-    public Replicas replicas() {
-        return replicas;
+    public PeerConnections peers() {
+        return peers;
     }
 
     /** Queues a host-level message, to be flushed with the current batch. */

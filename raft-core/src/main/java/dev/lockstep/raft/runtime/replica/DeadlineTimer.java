@@ -8,16 +8,16 @@ import org.jspecify.annotations.Nullable;
  * fires early once and is set again. Confined to the core loop.
  */
 final class DeadlineTimer extends GroupTurn.Task implements SharedTimers.Listener {
-    private final Housekeeping housekeeping;
+    private final Runnable wake;
     private final CoreLoop loop;
     private long setNanos = Long.MAX_VALUE;
 
     /** Null unless this replica has a timer of its own on the event loop. */
     private EventLoop.@Nullable Cancellation own;
 
-    DeadlineTimer(Housekeeping housekeeping, GroupTurn turn) {
+    DeadlineTimer(Runnable wake, GroupTurn turn) {
         super(turn);
-        this.housekeeping = housekeeping;
+        this.wake = wake;
         this.loop = turn.loop();
     }
 
@@ -57,6 +57,6 @@ final class DeadlineTimer extends GroupTurn.Task implements SharedTimers.Listene
     public void perform() {
         setNanos = Long.MAX_VALUE;
         cancel(); // an earlier deadline may have been set since this wakeup was queued
-        housekeeping.wake();
+        wake.run();
     }
 }

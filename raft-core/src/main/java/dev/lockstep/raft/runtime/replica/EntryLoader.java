@@ -35,7 +35,7 @@ final class EntryLoader {
     private final RaftCore core;
     private final LogStore store;
     private final EventLoop readLoop;
-    private final GroupHandle handle;
+    private final GroupContext context;
 
     /** One account for each read in progress. Confined to the core loop. */
     private final List<MemoryBudget.Account> pages = new ArrayList<>(0);
@@ -45,16 +45,16 @@ final class EntryLoader {
     EntryLoader(
             CoreDriver driver,
             ReplicaMemory memory,
-            GroupHandle handle,
+            GroupContext context,
             LogStore store,
             EventLoop readLoop) {
-        this.group = handle.group();
+        this.group = context.group();
         this.driver = driver;
         this.memory = memory;
         this.core = driver.core();
         this.store = store;
         this.readLoop = readLoop;
-        this.handle = handle;
+        this.context = context;
     }
 
     /** Returns whether a repair copy matches what the store still knows about that entry. */
@@ -68,14 +68,14 @@ final class EntryLoader {
 
     private void load(Effect.Load effect, long termThen) {
         if (!closed) {
-            MemoryBudget.Account page = handle.coreLoop().budget().account(MemoryUse.APPLY);
+            MemoryBudget.Account page = context.coreLoop().budget().account(MemoryUse.APPLY);
             pages.add(page);
             readLoop.execute(() -> read(effect, termThen, page, pageBytes(effect)));
         }
     }
 
     private int pageBytes(Effect.Load effect) {
-        long limit = GroupAccount.batchLimitBytes(handle.coreLoop().budget(), 0);
+        long limit = GroupAccount.batchLimitBytes(context.coreLoop().budget(), 0);
         return (int) Math.min(effect.maxBytes(), limit);
     }
 
@@ -116,7 +116,7 @@ final class EntryLoader {
      * Delivers the outcome, and releases the page once the replica is charged for what it keeps.
      */
     private void finish(MemoryBudget.Account page, Runnable outcome) {
-        handle.turn()
+        context.turn()
                 .post(
                         () -> {
                             try {
@@ -149,11 +149,11 @@ final class EntryLoader {
                             new LogPosition(termThen, from),
                             corruptionFault(termThen, from, cause)));
         } else if (cause instanceof OutOfMemoryError) { // transient, and not a disk failure
-            handle.log()
+            context.log()
                     .warn(LOG, "Out of memory while reading entries of group {}; retrying", group);
-            handle.coreLoop()
+            context.coreLoop()
                     .after(
-                            handle.options().heartbeatInterval().toNanos(),
+                            context.options().heartbeatInterval().toNanos(),
                             () -> load(effect, termThen));
         } else {
             JvmErrors.rethrow(cause);

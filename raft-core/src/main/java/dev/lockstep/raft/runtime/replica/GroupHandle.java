@@ -14,16 +14,11 @@ import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.Stamped;
-import dev.lockstep.raft.runtime.apply.ApplyQueue;
 import dev.lockstep.raft.runtime.apply.ProposalValidator;
 import dev.lockstep.raft.runtime.apply.WitnessStateMachine;
-import dev.lockstep.raft.runtime.loop.Callbacks;
-import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.monitor.GroupView;
-import dev.lockstep.raft.runtime.monitor.ProposalMeter;
 import dev.lockstep.raft.runtime.request.Completion;
 import dev.lockstep.raft.runtime.request.DrainRate;
-import dev.lockstep.raft.runtime.request.KeepAliveMachine;
 import dev.lockstep.raft.runtime.request.PendingBytes;
 import dev.lockstep.raft.runtime.request.PendingCall;
 import dev.lockstep.raft.runtime.request.PendingRead;
@@ -34,15 +29,11 @@ import dev.lockstep.raft.runtime.request.SessionCompletion;
 import dev.lockstep.raft.runtime.session.SessionGroup;
 import dev.lockstep.raft.runtime.session.SessionHandle;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
-import dev.lockstep.raft.spi.Clock;
-import dev.lockstep.raft.spi.EventLoop;
-import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -52,96 +43,73 @@ import org.jspecify.annotations.Nullable;
  * the core loop. Requests made while the replica is opening wait for it. Thread-safe unless noted.
  */
 public final class GroupHandle implements SessionGroup {
-    private static final AtomicLongFieldUpdater<GroupHandle> LAST_ID =
-            AtomicLongFieldUpdater.newUpdater(GroupHandle.class, "lastId");
-
-    private final GroupId group;
-    private final CoreLoop loop;
-    private final GroupTurn turn;
+    private final GroupContext context;
     private final RaftOptions configuredOptions;
-    private volatile RaftOptions options;
-    private final ApplyQueue applyQueue;
     private final ProposalValidator validator;
-    private final boolean appliesKeepAlives;
-    private final Callbacks callbacks;
-    private final GroupView view = new GroupView();
-    private final GroupLogger log;
     private final PendingBytes pendingBytes;
     private final AdmissionControl admission;
-
-    @SuppressWarnings("unused") // read through LAST_ID
-    private volatile long lastId;
-
+    private final EventFeed events;
     private final GroupLifecycle lifecycle;
     private final ProposalInbox inbox;
-    private final EventFeed events;
+    private final CatchUpCheck catchUp;
+    private final OperatorHandle operator;
 
-    private final CatchUpCheck catchUp = new CatchUpCheck(this);
-    private final OperatorHandle operator = new OperatorHandle(this);
-
+    /**
+     * Creates the handle. {@code whenClosed} runs on the core loop once the group may be reopened.
+     */
     public GroupHandle(
-            GroupId group,
-            CoreLoop loop,
-            RaftOptions options,
-            ApplyQueue applyQueue,
+            GroupContext context,
+            Replicas replicas,
             ProposalValidator validator,
-            Callbacks callbacks,
             PendingBytes pendingBytes,
-            long firstId,
             Consumer<GroupHandle> whenClosed) {
-        this.group = group;
-        this.loop = loop;
-        this.log = loop.log(group, view);
-        this.turn = new GroupTurn(loop, log);
+        CoreLoop loop = context.coreLoop();
+        RaftOptions options = context.options();
+        this.context = context;
         this.configuredOptions = options;
-        this.options = options;
-        this.applyQueue = applyQueue;
         this.validator = validator;
-        this.appliesKeepAlives = KeepAliveMachine.class.isAssignableFrom(validator.machineType());
-        this.callbacks = callbacks;
         this.pendingBytes = pendingBytes;
         this.admission =
                 new AdmissionControl(
-                        group,
-                        loop,
-                        options,
-                        view,
+                        context.group(),
+                        loop.clock(),
+                        loop.budget(),
+                        loop.logMemory(),
+                        context,
+                        context.view(),
                         pendingBytes,
-                        callbacks.backlog(),
+                        context.callbacks().backlog(),
                         new DrainRate(
                                 options.heartbeatInterval(),
                                 options.heartbeatInterval(),
                                 options.proposalTimeout()));
-        this.lastId = firstId;
-        this.events = new EventFeed(this, loop.shared().events(), loop.threadSafeTimer);
+        this.events = new EventFeed(context, loop.shared().events(), loop.threadSafeTimer);
         this.lifecycle =
                 new GroupLifecycle(
-                        group,
-                        loop,
-                        turn,
-                        view,
+                        context,
+                        replicas,
                         pendingBytes,
-                        options,
                         events,
                         () -> {
                             pendingBytes.close();
                             whenClosed.accept(this);
                         });
-        this.inbox = new ProposalInbox(turn, lifecycle, admission);
+        this.inbox = new ProposalInbox(context.turn(), lifecycle, admission);
+        this.catchUp = new CatchUpCheck(context, lifecycle);
+        this.operator = new OperatorHandle(context, lifecycle, admission);
     }
 
     @Override
+    public GroupContext context() {
+        return context;
+    }
+
     public GroupId group() {
-        return group;
+        return context.group();
     }
 
-    @Override
     public GroupView view() {
-        return view;
-    }
-
-    public Clock clock() {
-        return loop.clock();
+        return context.view();
     }
 
     /** Returns the entry point for administrative requests. */
@@ -149,54 +117,17 @@ public final class GroupHandle implements SessionGroup {
         return operator;
     }
 
-    @Override
-    public GroupLogger log() {
-        return log;
-    }
-
     public GroupLifecycle lifecycle() {
         return lifecycle;
     }
 
-    /** Returns the loop that owns this group's core. */
-    @Override
-    public CoreLoop coreLoop() {
-        return loop;
-    }
-
-    public ApplyQueue applyQueue() {
-        return applyQueue;
-    }
-
-    @Override
-    public boolean inApplyQueue() {
-        return applyQueue.isRunningOnCurrentThread();
-    }
-
-    @Override
-    public boolean appliesKeepAlives() {
-        return appliesKeepAlives;
-    }
-
-    @Override
-    public Callbacks callbacks() {
-        return callbacks;
-    }
-
-    public GroupTurn turn() {
-        return turn;
+    /** Returns what the replica needs of this handle. */
+    public Replica.Callers callers() {
+        return new Replica.Callers(context, validator, admission, events, catchUp::leaderKnown);
     }
 
     PendingBytes pendingBytes() {
         return pendingBytes;
-    }
-
-    ProposalValidator validator() {
-        return validator;
-    }
-
-    AdmissionControl admission() {
-        return admission;
     }
 
     /** Returns the size of this group's pending local proposals and reads. */
@@ -204,10 +135,35 @@ public final class GroupHandle implements SessionGroup {
         return pendingBytes.get();
     }
 
-    @Override
-    public long nextId() {
-        return LAST_ID.incrementAndGet(this);
+    public RaftOptions options() {
+        return context.options();
     }
+
+    /** Returns the options without the changes made at run time. */
+    public RaftOptions configuredOptions() {
+        return configuredOptions;
+    }
+
+    /** Applies options to new requests at once, and to the replica in its next turn. */
+    public void changeOptions(RaftOptions next) {
+        context.changeOptions(next);
+        lifecycle.submit(false, open -> open.changeOptions(options()), stopped -> {});
+    }
+
+    public CatchUpCheck catchUp() {
+        return catchUp;
+    }
+
+    /** Returns the quotas that the state machine reports. */
+    public Map<String, QuotaUse> machineQuotas() {
+        return validator.quotas();
+    }
+
+    public Class<? extends StateMachine> machineType() {
+        return validator.machineType();
+    }
+
+    // ---- proposals ----
 
     public CompletableFuture<Payload> propose(Payload command) {
         return propose(command, (index, response) -> response, 0, 0, 0);
@@ -230,15 +186,14 @@ public final class GroupHandle implements SessionGroup {
 
     private <T> CompletableFuture<T> propose(
             Payload command, ResultMapper<T> mapper, long stream, long position, long after) {
-        NotDone refusal = invalid(command);
+        NotDone refusal = refusalOfCommand(command);
         if (refusal == null) {
-            refusal = refusalOfProposal(EntryKind.COMMAND, command);
+            refusal = context.counted(refusalOfProposal(EntryKind.COMMAND, command));
         }
         if (refusal != null) {
-            loop.metrics().proposalRefused(group, refusal.reason());
             return CompletableFuture.failedFuture(refusal);
         }
-        ProposalCall<T> call = proposalCall(mapper);
+        ProposalCall<T> call = newCall(mapper);
         CompletableFuture<T> future = call.future();
         Proposal proposal = newProposal(EntryKind.COMMAND, command.compact(), call);
         if (stream != ForwardProposal.URGENT_STREAM) {
@@ -252,7 +207,7 @@ public final class GroupHandle implements SessionGroup {
     }
 
     private Proposal newProposal(EntryKind kind, Payload payload, Completion completion) {
-        return new Proposal(nextId(), kind, payload, completion, deadlineNanos());
+        return new Proposal(context.nextId(), kind, payload, completion, context.deadlineNanos());
     }
 
     /**
@@ -279,15 +234,12 @@ public final class GroupHandle implements SessionGroup {
         ProposalCall<Payload> call =
                 new RepeatableCall(this, command.session(), command.sequence());
         CompletableFuture<Payload> future = call.future();
-        NotDone refusal = invalid(command.command());
+        NotDone refusal = validator.refusal(command.command(), options());
         if (refusal != null && refusal.reason() == NotDone.Reason.REFUSED) {
             call.notDone(refusal); // unless an earlier attempt has run
             return future;
         }
-        if (refusal != null) {
-            loop.metrics().proposalRefused(group, refusal.reason());
-        }
-        if (refusal == null) {
+        if (context.counted(refusal) == null) {
             refusal =
                     proposeOnce(
                             SessionCommandFormat.encode(command), call, stream, position, after);
@@ -300,11 +252,7 @@ public final class GroupHandle implements SessionGroup {
 
     @Override
     public @Nullable NotDone refusalOfCommand(Payload command) {
-        NotDone refusal = invalid(command);
-        if (refusal != null) {
-            loop.metrics().proposalRefused(group, refusal.reason());
-        }
-        return refusal;
+        return context.counted(validator.refusal(command, options()));
     }
 
     @Override
@@ -315,10 +263,8 @@ public final class GroupHandle implements SessionGroup {
             Proposal proposal = inSession(EntryKind.SESSION_COMMAND, encoded, completion);
             proposal.relayed(stream, position, after);
             inbox.add(proposal);
-        } else {
-            loop.metrics().proposalRefused(group, refusal.reason());
         }
-        return refusal;
+        return context.counted(refusal);
     }
 
     @Override
@@ -332,49 +278,10 @@ public final class GroupHandle implements SessionGroup {
     }
 
     private Proposal inSession(EntryKind kind, Payload payload, Completion completion) {
-        return newProposal(kind, payload, new SessionCompletion(completion, group));
+        return newProposal(kind, payload, new SessionCompletion(completion, group()));
     }
 
-    @Override
-    public <T> ProposalCall<T> proposalCall(ResultMapper<T> mapper) {
-        return new ProposalCall<>(this, mapper, meter());
-    }
-
-    @Override
-    public @Nullable ProposalMeter meter() {
-        RaftMetrics metrics = loop.metrics();
-        return metrics == RaftMetrics.NONE
-                ? null
-                : new ProposalMeter(group, loop.clock(), metrics, loop.clock().nanoTime());
-    }
-
-    @Override
-    public boolean acceptsRequests() {
-        return lifecycle.refusal() == null;
-    }
-
-    @Override
-    public EventLoop.Cancellation afterUnlessStopped(long delayNanos, Runnable task) {
-        return lifecycle.timers().after(delayNanos, task);
-    }
-
-    @Override
-    public RaftOptions options() {
-        return options;
-    }
-
-    /** Returns the options without the changes made at run time. */
-    public RaftOptions configuredOptions() {
-        return configuredOptions;
-    }
-
-    /** Applies options to new requests at once, and to the replica in its next turn. */
-    public void changeOptions(RaftOptions next) {
-        options = next;
-        admission.changeOptions(next);
-        lifecycle.changeOptions(next);
-        lifecycle.submit(false, open -> open.changeOptions(options), stopped -> {});
-    }
+    // ---- reads ----
 
     public CompletableFuture<Payload> read(Payload query, ReadLevel level) {
         return read(query, level, (index, response) -> response);
@@ -405,9 +312,9 @@ public final class GroupHandle implements SessionGroup {
             ReadLevel level,
             ResultMapper<T> mapper) {
         Payload counted = query == null ? Payload.EMPTY : query;
-        NotDone refusal = tooLarge(counted);
+        NotDone refusal = ProposalValidator.aboveLimit(counted, options());
         if (refusal == null) {
-            refusal = lifecycle.refusal();
+            refusal = context.refusal();
         }
         if (refusal == null) {
             refusal = admission.admit(AdmissionControl.Kind.READ, weightOf(counted));
@@ -415,39 +322,18 @@ public final class GroupHandle implements SessionGroup {
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
         }
-        long now = loop.clock().nanoTime();
+        long now = context.clock().nanoTime();
         PendingRead<T> read =
                 new PendingRead<>(
-                        callbacks,
-                        this,
+                        context.callbacks(),
+                        context,
                         mapper,
                         query == null ? null : query.compact(),
                         now,
-                        now + options.proposalTimeout().toNanos(),
+                        now + options().proposalTimeout().toNanos(),
                         pendingBytes);
         read.inspecting(inspection);
-        return start(read, level);
-    }
-
-    /** Posts a read to the replica, and returns its future. */
-    <T> CompletableFuture<T> start(PendingRead<T> read, ReadLevel level) {
-        CompletableFuture<T> future = read.future();
-        if (level.equals(ReadLevel.LINEARIZABLE)) {
-            read.needsQuorum();
-        }
-        lifecycle.submit(
-                lifecycle.new Request(read.deadlineNanos != Long.MAX_VALUE) {
-                    @Override
-                    void start(Replica open) {
-                        open.requests().read(read, level);
-                    }
-
-                    @Override
-                    void fail(NotDone cause) {
-                        read.fail(cause);
-                    }
-                });
-        return future;
+        return lifecycle.submit(read, level);
     }
 
     /**
@@ -455,7 +341,7 @@ public final class GroupHandle implements SessionGroup {
      * everything that is committed now. It has no deadline.
      */
     public CompletableFuture<Long> awaitReady() {
-        NotDone refusal = lifecycle.refusal();
+        NotDone refusal = context.refusal();
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
         }
@@ -463,20 +349,22 @@ public final class GroupHandle implements SessionGroup {
         if (overloaded != null) {
             return CompletableFuture.failedFuture(overloaded);
         }
-        long now = loop.clock().nanoTime();
+        long now = context.clock().nanoTime();
         PendingRead<Long> barrier =
                 new PendingRead<>(
-                        callbacks, this, catchUp::reached, null, now, Long.MAX_VALUE, pendingBytes);
-        if (appliesKeepAlives) {
+                        context.callbacks(),
+                        context,
+                        catchUp::reached,
+                        null,
+                        now,
+                        Long.MAX_VALUE,
+                        pendingBytes);
+        if (context.appliesKeepAlives()) {
             barrier.avoidApplyThread(); // applications start their own work from this future
         }
-        CompletableFuture<Long> ready = start(barrier, ReadLevel.LINEARIZABLE);
+        CompletableFuture<Long> ready = lifecycle.submit(barrier, ReadLevel.LINEARIZABLE);
         admission.accept(barrier.weightBytes());
         return ready;
-    }
-
-    EventFeed events() {
-        return events;
     }
 
     /** Returns the next page of events. A parked call does not count towards admission limits. */
@@ -486,7 +374,7 @@ public final class GroupHandle implements SessionGroup {
             throw new IllegalArgumentException(
                     "afterIndex (" + afterIndex + ") must be a log index, 0 or EventPage.NOW");
         }
-        NotDone refusal = lifecycle.refusal();
+        NotDone refusal = context.refusal();
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
         }
@@ -495,29 +383,19 @@ public final class GroupHandle implements SessionGroup {
                 : events.next(topicPrefix, afterIndex);
     }
 
-    public CatchUpCheck catchUp() {
-        return catchUp;
-    }
+    // ---- closing ----
 
     /** Refuses new requests, and stops the replica once the accepted ones have completed. */
     public void close() {
         CompletableFuture<Void> unusedStopped = lifecycle.close();
     }
 
-    /** Returns the quotas that the state machine reports. */
-    public Map<String, QuotaUse> machineQuotas() {
-        return validator.quotas();
-    }
-
-    public Class<? extends StateMachine> machineType() {
-        return validator.machineType();
-    }
-
     /**
      * Returns a future that completes once the replica has stopped and its state machine is idle.
      */
     public CompletableFuture<Void> stopped() {
-        PendingCall<Void> call = new PendingCall<>(this, PendingCall.Route.CORE_APPLY_COMPLETION);
+        PendingCall<Void> call =
+                new PendingCall<>(context, PendingCall.Route.CORE_APPLY_COMPLETION);
         CompletableFuture<Void> result = call.future();
         // anyOf detaches from the group when the caller cancels.
         CompletableFuture<?> unusedEnd =
@@ -527,7 +405,7 @@ public final class GroupHandle implements SessionGroup {
                                     call.deliver(() -> end(result, cause));
                                     return null;
                                 })
-                        .whenComplete(callbacks.failStop()::stageEnded);
+                        .whenComplete(context.callbacks().failStop()::stageEnded);
         return result;
     }
 
@@ -539,31 +417,8 @@ public final class GroupHandle implements SessionGroup {
         }
     }
 
-    /** Returns the deadline for a request made now. */
-    long deadlineNanos() {
-        return loop.clock().nanoTime() + options.proposalTimeout().toNanos();
-    }
-
-    private @Nullable NotDone invalid(Payload command) {
-        NotDone tooLarge = tooLarge(command);
-        return tooLarge == null ? validator.refusal(command) : tooLarge;
-    }
-
-    private @Nullable NotDone tooLarge(Payload payload) {
-        if (payload.size() <= options.maxPayloadBytes()) {
-            return null;
-        }
-        return new NotDone(
-                NotDone.Reason.TOO_LARGE,
-                "the payload of "
-                        + payload.size()
-                        + " bytes exceeds the limit of "
-                        + options.maxPayloadBytes()
-                        + " bytes (maxPayloadBytes); nothing was done");
-    }
-
     private @Nullable NotDone refusalOfProposal(EntryKind kind, Payload payload) {
-        NotDone refusal = lifecycle.refusal();
+        NotDone refusal = context.refusal();
         if (refusal != null) {
             return refusal;
         }

@@ -1,19 +1,18 @@
 package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.model.Fault;
-import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
-import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.monitor.GroupListeners;
-import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.request.PendingBytes;
+import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.RaftListener;
+import dev.lockstep.raft.spi.ReadLevel;
 import java.util.LinkedHashSet;
 import java.util.Objects;
 import java.util.Set;
@@ -36,12 +35,11 @@ public final class GroupLifecycle {
      */
     private static final int TRANSFER_TIMEOUTS = 2;
 
-    private final GroupId group;
+    private final GroupContext context;
     private final CoreLoop loop;
     private final GroupTurn turn;
-    private final GroupView view;
+    private final Replicas replicas;
     private final PendingBytes pendingBytes;
-    private volatile RaftOptions options;
     private final EventFeed events;
     private final Runnable whenClosed;
     private final GroupListeners listeners;
@@ -70,18 +68,14 @@ public final class GroupLifecycle {
         public final void perform() {
             if (replica != null) {
                 start(replica);
-            } else if (queued != null && refusal == null) {
+            } else if (queued != null && context.refusal() == null) {
                 queueUntilOpen(this, queued);
             } else {
-                NotDone cause = refusal;
+                NotDone cause = context.refusal();
                 fail(cause == null ? closedHere() : cause);
             }
         }
     }
-
-    private volatile @Nullable NotDone refusal;
-
-    private volatile boolean closing;
 
     /** Created on first use, so that an open group does without them. Guarded by {@code this}. */
     private @Nullable Stages stages;
@@ -94,55 +88,30 @@ public final class GroupLifecycle {
 
     private volatile boolean isStopped;
 
-    /** Null until it is needed. Confined to the core loop. */
-    private @Nullable GroupTimers timers;
-
     private boolean abortAnnounced;
-
-    /** Whether another replica has forwarded a proposal to this one. Confined to the core loop. */
-    private boolean servesForwarders;
 
     /**
      * Creates the lifecycle. {@code whenClosed} runs on the core loop once the group may be
      * reopened.
      */
     GroupLifecycle(
-            GroupId group,
-            CoreLoop loop,
-            GroupTurn turn,
-            GroupView view,
+            GroupContext context,
+            Replicas replicas,
             PendingBytes pendingBytes,
-            RaftOptions options,
             EventFeed events,
             Runnable whenClosed) {
-        this.group = group;
-        this.loop = loop;
-        this.turn = turn;
-        this.view = view;
+        this.context = context;
+        this.loop = context.coreLoop();
+        this.turn = context.turn();
+        this.replicas = replicas;
         this.pendingBytes = pendingBytes;
-        this.options = options;
         this.events = events;
         this.whenClosed = whenClosed;
-        this.listeners = new GroupListeners(group, turn::post);
-    }
-
-    /** Returns the error for new requests, or null while they are accepted. */
-    public @Nullable NotDone refusal() {
-        return refusal;
+        this.listeners = new GroupListeners(context.group(), turn::post);
     }
 
     public GroupListeners listeners() {
         return listeners;
-    }
-
-    public boolean isClosing() {
-        return closing;
-    }
-
-    private synchronized boolean startClosing() {
-        boolean first = !closing;
-        closing = true;
-        return first;
     }
 
     private synchronized Stages stages() {
@@ -199,13 +168,34 @@ public final class GroupLifecycle {
     }
 
     /** Returns the replica, or null unless it is open. Other threads may only read its charges. */
-    @Nullable Replica openReplica() {
+    public @Nullable Replica openReplica() {
         return replica;
     }
 
     /** Runs a request in the group's next turn. Thread-safe. */
     void submit(Request request) {
         loop.post(request);
+    }
+
+    /** Posts a read to the replica, and returns its future. Thread-safe. */
+    <T> CompletableFuture<T> submit(PendingRead<T> read, ReadLevel level) {
+        CompletableFuture<T> future = read.future();
+        if (level.equals(ReadLevel.LINEARIZABLE)) {
+            read.needsQuorum();
+        }
+        submit(
+                new Request(read.deadlineNanos != Long.MAX_VALUE) {
+                    @Override
+                    void start(Replica open) {
+                        open.requests().read(read, level);
+                    }
+
+                    @Override
+                    void fail(NotDone cause) {
+                        read.fail(cause);
+                    }
+                });
+        return future;
     }
 
     /**
@@ -216,9 +206,9 @@ public final class GroupLifecycle {
      * @return {@link #stopped()}
      */
     public CompletableFuture<Void> close() {
-        if (startClosing()) {
-            if (refusal == null) {
-                refusal = closedHere();
+        if (context.startClosing()) {
+            if (context.refusal() == null) {
+                context.refuseRequests(closedHere());
             }
             turn.post(
                     () -> {
@@ -229,7 +219,9 @@ public final class GroupLifecycle {
                             transferLeadership(
                                     loop.clock().nanoTime()
                                             + TRANSFER_TIMEOUTS
-                                                    * options.electionTimeout().toNanos());
+                                                    * context.options()
+                                                            .electionTimeout()
+                                                            .toNanos());
                         } else {
                             drain();
                         }
@@ -253,6 +245,9 @@ public final class GroupLifecycle {
                         }
                         failQueued(closedHere());
                     } finally { // otherwise the group could not be reopened
+                        if (replica != null) {
+                            replicas.remove(replica);
+                        }
                         replica = null;
                         turn.attach(null);
                         // Set first: tasks added to the apply queue from now on must see it.
@@ -266,25 +261,25 @@ public final class GroupLifecycle {
 
     /** Halts the replica of a failed host without running its core. Thread-safe and idempotent. */
     public void abort(Fault fault, NotDone cause) {
-        refusal = cause;
+        context.refuseRequests(cause);
         isStopped = true;
         Replica open = replica; // may be stale, so announceAbort repeats this on the core loop
         if (open != null) {
             open.abort();
         }
-        view.halted(fault, view.roleView().term());
+        context.view().halted(fault, context.view().roleView().term());
     }
 
     /** Notifies the listener of an {@link #abort}, after the core loop's last task. Thread-safe. */
     public void announceAbort(Fault fault, RaftListener listener) {
         Runnable announce =
                 () -> {
-                    view.halted(fault, view.roleView().term());
+                    context.view().halted(fault, context.view().roleView().term());
                     if (replica != null) {
                         replica.announceAbort();
                     }
                     if (!abortAnnounced) {
-                        listeners.after(listener).halted(group, fault);
+                        listeners.after(listener).halted(context.group(), fault);
                         abortAnnounced = true;
                     }
                 };
@@ -294,29 +289,10 @@ public final class GroupLifecycle {
     private NotDone closedHere() {
         return new NotDone(
                 NotDone.Reason.CLOSED,
-                "group " + group + " is closed on this host; nothing was done");
+                "group " + context.group() + " is closed on this host; nothing was done");
     }
 
     // ---- on the core loop ----
-
-    /** Returns the timers that end when the replica opens or stops. */
-    GroupTimers timers() {
-        if (timers == null) {
-            timers = new GroupTimers(loop);
-        }
-        return timers;
-    }
-
-    private void cancelTimers() {
-        if (timers != null) {
-            timers.cancelAll();
-            timers = null;
-        }
-    }
-
-    void proposalForwarded() {
-        servesForwarders = true;
-    }
 
     public void opened(Replica open) {
         replica = open;
@@ -326,25 +302,26 @@ public final class GroupLifecycle {
                             NotDone.Reason.WITNESS,
                             open.core().self()
                                     + " is a witness of group "
-                                    + group
+                                    + context.group()
                                     + " and has no events; subscribe on another host"));
         }
         turn.attach(open);
-        loop.replicas().add(open);
+        replicas.add(open);
         Set<Request> pending = Objects.requireNonNull(queued);
         queued = null;
-        cancelTimers();
+        context.cancelTimers();
         pending.forEach(waiting -> waiting.start(open));
         turn.schedule();
     }
 
     public void failedToOpen(Fault fault) {
-        view.halted(fault, 0);
+        context.view().halted(fault, 0);
         NotDone cause =
                 new NotDone(
-                        NotDone.Reason.HALTED, "group " + group + " could not be opened: " + fault);
-        if (refusal == null) {
-            refusal = cause;
+                        NotDone.Reason.HALTED,
+                        "group " + context.group() + " could not be opened: " + fault);
+        if (context.refusal() == null) {
+            context.refuseRequests(cause);
         }
         failQueued(cause);
     }
@@ -354,13 +331,13 @@ public final class GroupLifecycle {
         waiting.add(pending);
         if (pending.hasDeadline) {
             EventLoop.Cancellation unused =
-                    timers().after(
-                                    options.proposalTimeout().toNanos(),
-                                    () -> {
-                                        if (queued != null && queued.remove(pending)) {
-                                            pending.fail(notOpenYet());
-                                        }
-                                    });
+                    context.afterUnlessStopped(
+                            context.options().proposalTimeout().toNanos(),
+                            () -> {
+                                if (queued != null && queued.remove(pending)) {
+                                    pending.fail(notOpenYet());
+                                }
+                            });
         }
     }
 
@@ -368,13 +345,13 @@ public final class GroupLifecycle {
         return new NotDone(
                 NotDone.Reason.NO_LEADER,
                 "group "
-                        + group
+                        + context.group()
                         + " was still being opened on this host at the deadline; nothing was done");
     }
 
     /** Fails the requests that are waiting for events or for the replica to open. */
     private void failQueued(NotDone cause) {
-        cancelTimers();
+        context.cancelTimers();
         events.fail(cause);
         Set<Request> pending = queued;
         queued = null;
@@ -416,9 +393,10 @@ public final class GroupLifecycle {
      * successor still forwards proposals here, and without a refusal their outcome is unknown.
      */
     private void lingerAndDrain() {
-        if (servesForwarders && replica != null && !replica.leads()) {
+        if (replica != null && replica.requests().servesForwarders() && !replica.leads()) {
             handedOver().complete(null);
-            long lingerNanos = Math.min(options.electionTimeout().toNanos() / 4, MAX_LINGER_NANOS);
+            long lingerNanos =
+                    Math.min(context.options().electionTimeout().toNanos() / 4, MAX_LINGER_NANOS);
             loop.after(lingerNanos, this::drain);
         } else {
             drain();
@@ -426,7 +404,7 @@ public final class GroupLifecycle {
     }
 
     private void drain() {
-        drain(loop.clock().nanoTime() + options.proposalTimeout().toNanos());
+        drain(loop.clock().nanoTime() + context.options().proposalTimeout().toNanos());
     }
 
     /** Waits for accepted requests while they can still complete, and then stops. */
@@ -441,9 +419,5 @@ public final class GroupLifecycle {
         } else {
             stop();
         }
-    }
-
-    void changeOptions(RaftOptions next) {
-        options = next;
     }
 }

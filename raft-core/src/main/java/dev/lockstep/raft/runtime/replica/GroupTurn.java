@@ -36,10 +36,33 @@ public final class GroupTurn {
 
     private boolean runsTasks;
 
-    private @Nullable Replica replica;
+    private @Nullable Owner replica;
 
     /** Null until the replica has had a turn on a busy loop. */
     private @Nullable WorkingSet workingSet;
+
+    /** The open replica, as its turns see it. All methods are called on the core loop. */
+    public interface Owner {
+        /** Is told of a heartbeat when it is queued, before {@link #receive}. */
+        void queued(Heartbeat heartbeat);
+
+        void receive(ReplicaId from, Message message);
+
+        /** Handles a run of one sender's forwarded proposals, or of its replies. */
+        void receive(List<Envelope> run);
+
+        /** Charges the entries that the turn's tasks have added to the host's budget. */
+        void chargeEntries();
+
+        /** Runs the effects of the turn's tasks. */
+        void drain();
+
+        /** Settles the memory accounts. Called after {@link #drain}, even if that failed. */
+        void settleMemory();
+
+        /** Lists the objects that a turn uses, or returns null if the replica is idle. */
+        @Nullable WorkingSet workingSet();
+    }
 
     /** Work for one group. Running it on the core loop enqueues it for the group's turn. */
     abstract static class Task implements Runnable {
@@ -131,7 +154,7 @@ public final class GroupTurn {
     // ---- on the core loop ----
 
     /** Sets the replica to drain at the end of each turn, or null for none. */
-    void attach(@Nullable Replica open) {
+    void attach(@Nullable Owner open) {
         replica = open;
         workingSet = null;
         detached = open == null;
@@ -147,18 +170,18 @@ public final class GroupTurn {
 
     /** Queues a message for the next turn. Only a heartbeat costs a cache miss on the replica. */
     void arrived(ReplicaId from, Message message) {
-        Replica open = replica;
+        Owner open = replica;
         if (open == null) {
             return;
         }
         if (message instanceof Heartbeat heartbeat) {
-            open.messages().queued(heartbeat);
+            open.queued(heartbeat);
         }
         add(
                 new Task(this) {
                     @Override
                     void perform() {
-                        open.messages().receive(from, message);
+                        open.receive(from, message);
                     }
                 },
                 true);
@@ -166,9 +189,9 @@ public final class GroupTurn {
 
     /** Queues a run of forwarded proposals or of their replies for the next turn, as one task. */
     void arrived(List<Envelope> run) {
-        Replica open = replica;
+        Owner open = replica;
         if (open != null) {
-            add(() -> open.messages().receive(run));
+            add(() -> open.receive(run));
         }
     }
 
@@ -189,8 +212,8 @@ public final class GroupTurn {
 
     /** Prepares the prefetch of later turns. Called after a turn on a busy loop. */
     void listWorkingSet() {
-        if (workingSet == null && replica != null && !replica.core().isQuiescent()) {
-            workingSet = new WorkingSet(replica, replica.leads());
+        if (workingSet == null && replica != null) {
+            workingSet = replica.workingSet();
         }
     }
 
@@ -219,13 +242,13 @@ public final class GroupTurn {
         }
         runsTasks = false;
         if (replica != null) {
-            replica.memory().chargeEntries(); // other groups may append before this turn ends
+            replica.chargeEntries(); // other groups may append before this turn ends
         }
     }
 
     /** Drains the effects of the tasks. */
     void drainEffects() {
-        Replica open = replica;
+        Owner open = replica;
         if (open != null) {
             try {
                 open.drain();

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class Housekeeping {
     private final CoreDriver driver;
     private final RaftCore core;
-    private final GroupHandle handle;
+    private final GroupContext context;
     private final MessageSender sender;
     private final LogClockSync logTime;
     private final LeaderDuties duties;
@@ -37,14 +37,14 @@ final class Housekeeping {
 
     Housekeeping(
             CoreDriver driver,
-            GroupHandle handle,
+            GroupContext context,
             MessageSender sender,
             LogClockSync logTime,
             LeaderDuties duties,
             StatusPublisher publisher) {
         this.driver = driver;
         this.core = driver.core();
-        this.handle = handle;
+        this.context = context;
         this.sender = sender;
         this.logTime = logTime;
         this.duties = duties;
@@ -69,13 +69,13 @@ final class Housekeeping {
         boolean isEstablished = publishLeadership();
         driver.quiescence().update(); // the core may have halted during the drain
         if (core.isQuiescent()) {
-            handle.turn().forgetWorkingSet();
+            context.turn().forgetWorkingSet();
         }
         if (core.slowdown() > 1) {
             driver.updateSlowdown(now); // timers return to normal as soon as the peers do
         }
-        GroupView view = handle.view();
-        view.noLeaderCause(NoLeaderCause.of(core, view, replicas().connections()));
+        GroupView view = context.view();
+        view.noLeaderCause(NoLeaderCause.of(core, view, peers().states()));
         driver.tickDue(driver.announced().leads() && !isEstablished);
     }
 
@@ -91,7 +91,7 @@ final class Housekeeping {
         long logMillis = logTime.advance(now, wallMillis);
         logTime.askLeaderIfDue(now);
         if (clockWarning == null && ClockOffsetWarning.isExcessive(logMillis - wallMillis)) {
-            clockWarning = new ClockOffsetWarning(handle.group(), handle.log());
+            clockWarning = new ClockOffsetWarning(context.group(), context.log());
         }
         if (clockWarning != null) {
             clockWarning.measured(now, logMillis - wallMillis);
@@ -104,7 +104,7 @@ final class Housekeeping {
         if (core.role() == Role.LEADER
                 && core.appliedIndex() < core.commitIndex()
                 && now >= nextBusyReportNanos
-                && handle.applyQueue().load().isBusyOrAdvancing(now)) {
+                && context.applyQueue().load().isBusyOrAdvancing(now)) {
             nextBusyReportNanos = now + driver.options().heartbeatInterval().toNanos() / 2;
             driver.step(new Event.Applying());
         }
@@ -112,10 +112,10 @@ final class Housekeeping {
 
     /** Probes the peers that are due. The response to a request for log time echoes its clock. */
     private void probePeers(long now) {
-        if (!replicas().areMany() || driver.isStopped() || core.isQuiescent()) {
+        if (!context.coreLoop().hasManyReplicas() || driver.isStopped() || core.isQuiescent()) {
             return;
         }
-        Configuration configuration = handle.view().configuration();
+        Configuration configuration = context.view().configuration();
         if (configuration == null) {
             core.foundingState().initialNodes().forEach(node -> probe(node, now));
         } else {
@@ -129,12 +129,12 @@ final class Housekeeping {
     private void probe(NodeId node, long now) {
         long timeoutNanos = driver.options().electionTimeout().toNanos();
         if (!node.equals(core.self().node())
-                && replicas().delays().startProbe(node, now, timeoutNanos)) {
+                && peers().delays().startProbe(node, now, timeoutNanos)) {
             sender.sendSoon(Outbox.anyOn(node), new RequestLogTime(now));
         }
     }
 
-    private Replicas replicas() {
-        return handle.coreLoop().replicas();
+    private PeerConnections peers() {
+        return context.coreLoop().peers();
     }
 }

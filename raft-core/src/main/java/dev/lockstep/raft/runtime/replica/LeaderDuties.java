@@ -3,7 +3,6 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.apply.SessionExpiry;
@@ -16,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LeaderDuties {
     private final CoreDriver driver;
-    private final GroupHandle handle;
+    private final GroupContext context;
     private final ReplicaRequests requests;
     private final Applier applier;
     private final LogClockSync logTime;
@@ -35,13 +34,13 @@ final class LeaderDuties {
 
     LeaderDuties(
             CoreDriver driver,
-            GroupHandle handle,
+            GroupContext context,
             ReplicaRequests requests,
             Applier applier,
             LogClockSync logTime,
             @Nullable ComparisonSchedule comparisons) {
         this.driver = driver;
-        this.handle = handle;
+        this.context = context;
         this.requests = requests;
         this.applier = applier;
         this.logTime = logTime;
@@ -50,23 +49,23 @@ final class LeaderDuties {
 
     void roleChanged(boolean leads, long term) {
         if (leads && sessionExpiry == null) {
-            sessionExpiry = new SessionExpiry(driver.options(), applier, this::proposeExpiry);
+            sessionExpiry = new SessionExpiry(driver, applier, this::proposeExpiry);
         }
         if (sessionExpiry != null) {
-            sessionExpiry.leads(leads, handle.clock().nanoTime());
+            sessionExpiry.leads(leads, context.clock().nanoTime());
         }
         if (!leads) {
             scheduler = null;
             applier.followSchedule(null);
             tickNanos = Long.MAX_VALUE;
         } else if (scheduler == null || scheduler.term() != term) {
-            scheduler = new CommandScheduler(driver, handle, requests, applier, term);
+            scheduler = new CommandScheduler(driver, context, requests, applier, term);
             applier.followSchedule(scheduler.newReader());
         }
     }
 
     private void proposeExpiry(Payload expire) {
-        handle.turn().post(() -> requests.proposeAsLeader(EntryKind.SESSION, expire));
+        context.turn().post(() -> requests.proposeAsLeader(EntryKind.SESSION, expire));
     }
 
     /**
@@ -100,12 +99,6 @@ final class LeaderDuties {
     void peerConnected() {
         if (comparisons != null) {
             comparisons.peerConnected();
-        }
-    }
-
-    void changeOptions(RaftOptions next) {
-        if (sessionExpiry != null) {
-            sessionExpiry.changeOptions(next);
         }
     }
 }

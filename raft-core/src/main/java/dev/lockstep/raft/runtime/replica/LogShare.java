@@ -43,7 +43,7 @@ final class LogShare {
     static @Nullable LogShare update(
             @Nullable LogShare previous,
             CoreDriver driver,
-            GroupHandle handle,
+            GroupContext context,
             LogStore store,
             long nowNanos) {
         long limit = store.limitBytes();
@@ -53,7 +53,7 @@ final class LogShare {
         RaftCore core = driver.core();
         long used = store.usedBytes();
         // The total is an upper bound that needs no lookup.
-        long held = used < limit / 2 ? used : store.usedBytes(handle.group());
+        long held = used < limit / 2 ? used : store.usedBytes(context.group());
         long available = FairShare.STORED.available(held, limit - used);
         core.allowLogBytes(available - core.pinnedBytes()); // the store may not have these yet
         if (available > held / NEAR_DIVISOR || core.commitIndex() < core.firstIndex()) {
@@ -64,22 +64,22 @@ final class LogShare {
                         ? previous
                         : new LogShare(core.firstIndex());
         if (nowNanos >= near.nextRequestNanos && !driver.isStopped()) {
-            near.requestCompaction(driver, handle, held, limit, nowNanos);
+            near.requestCompaction(driver, context, held, limit, nowNanos);
         }
         return near;
     }
 
     private void requestCompaction(
-            CoreDriver driver, GroupHandle handle, long held, long limit, long nowNanos) {
+            CoreDriver driver, GroupContext context, long held, long limit, long nowNanos) {
         if (requests > 0 && !hasWarned && driver.core().isLogShareUsed()) {
             hasWarned = true;
-            handle.log()
+            context.log()
                     .warn(
                             LOG,
                             "Group {} holds {} of the {} bytes of this host's log, and takes no entries "
                                     + "here until a snapshot succeeds. No data is lost. Check its state "
                                     + "machine and 'lockstep resources', or raise storage.log-bytes",
-                            handle.group(),
+                            context.group(),
                             held,
                             limit);
         }

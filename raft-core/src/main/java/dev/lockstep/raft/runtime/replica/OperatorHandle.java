@@ -27,11 +27,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OperatorHandle {
 
-    private final GroupHandle group;
+    private final GroupContext group;
+    private final GroupLifecycle lifecycle;
+    private final AdmissionControl admission;
     private final AtomicInteger waiters = new AtomicInteger();
 
-    OperatorHandle(GroupHandle group) {
+    OperatorHandle(GroupContext group, GroupLifecycle lifecycle, AdmissionControl admission) {
         this.group = group;
+        this.lifecycle = lifecycle;
+        this.admission = admission;
     }
 
     /**
@@ -106,23 +110,22 @@ public final class OperatorHandle {
     public CompletableFuture<List<NodeId>> transferTargets() {
         Waiter<List<NodeId>> waiter =
                 new Waiter<>(group.callbacks().completionLoop()); // runs no application code
-        group.lifecycle()
-                .submit(true, open -> waiter.succeed(open.admin().transferTargets()), waiter::fail);
+        lifecycle.submit(
+                true, open -> waiter.succeed(open.admin().transferTargets()), waiter::fail);
         return waiter.future();
     }
 
     /** Makes a leader probe its voters' links, ahead of {@link #transferTargets}. */
     public void surveyReach() {
-        group.lifecycle().submit(false, open -> open.core().surveyReach(), stopped -> {});
+        lifecycle.submit(false, open -> open.core().surveyReach(), stopped -> {});
     }
 
     /** Tells the replica whether its host is draining. A stopped replica need not know. */
     public void drainChanged() {
-        group.lifecycle()
-                .submit(
-                        false,
-                        open -> open.step(new Event.Draining(group.coreLoop().isDraining())),
-                        stopped -> {});
+        lifecycle.submit(
+                false,
+                open -> open.step(new Event.Draining(group.coreLoop().isDraining())),
+                stopped -> {});
     }
 
     /** Takes a snapshot of the applied state, and completes with its index. */
@@ -149,7 +152,8 @@ public final class OperatorHandle {
                 call,
                 true,
                 (open, waiter) ->
-                        new BackupCall<>(group, host, mapper, waiter).start(open, untilNanos));
+                        new BackupCall<>(group, lifecycle, admission, host, mapper, waiter)
+                                .start(open, untilNanos));
     }
 
     /** Changes the membership, forwarding the request to the leader if necessary. */
@@ -181,7 +185,7 @@ public final class OperatorHandle {
 
     private <T> CompletableFuture<T> submit(
             PendingCall<T> call, boolean hasDeadline, BiConsumer<Replica, Waiter<T>> request) {
-        NotDone refusal = group.lifecycle().refusal();
+        NotDone refusal = group.refusal();
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
         }
@@ -192,7 +196,7 @@ public final class OperatorHandle {
         Waiter<T> waiter = new Waiter<>(call.future(), call::deliver);
         CompletableFuture<T> unusedEnd =
                 waiter.future().whenComplete((value, cause) -> waiters.decrementAndGet());
-        group.lifecycle().submit(hasDeadline, open -> request.accept(open, waiter), waiter::fail);
+        lifecycle.submit(hasDeadline, open -> request.accept(open, waiter), waiter::fail);
         return waiter.future();
     }
 

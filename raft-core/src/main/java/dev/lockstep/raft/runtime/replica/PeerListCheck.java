@@ -30,7 +30,7 @@ final class PeerListCheck {
                     + " or 'lockstep members add'";
 
     private final RaftCore core;
-    private final GroupHandle group;
+    private final GroupContext group;
 
     private @Nullable Membership latest;
 
@@ -39,7 +39,7 @@ final class PeerListCheck {
 
     private Set<NodeId> suspects = Set.of();
 
-    PeerListCheck(RaftCore core, GroupHandle group) {
+    PeerListCheck(RaftCore core, GroupContext group) {
         this.core = core;
         this.group = group;
     }
@@ -111,7 +111,7 @@ final class PeerListCheck {
         // A new member hears from the leader before it receives the entry that added it.
         boolean added =
                 seenMembers().contains(node) || (node.equals(self) && core.leader() != null);
-        if (!added && now != null && core.fault() == null && group.lifecycle().refusal() == null) {
+        if (!added && now != null && core.fault() == null && group.refusal() == null) {
             group.log()
                     .warn(
                             LOG,

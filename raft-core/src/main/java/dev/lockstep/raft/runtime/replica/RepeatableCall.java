@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.runtime.request.Completion;
 import dev.lockstep.raft.runtime.request.ProposalCall;
 import dev.lockstep.raft.runtime.request.SessionCompletion;
+import dev.lockstep.raft.runtime.session.SessionGroup;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -17,12 +18,12 @@ import org.jspecify.annotations.Nullable;
  * shown that the command has not run.
  */
 final class RepeatableCall extends ProposalCall<Payload> {
-    private final GroupHandle group;
+    private final SessionGroup group;
     private final SessionId session;
     private final long sequence;
 
-    RepeatableCall(GroupHandle group, SessionId session, long sequence) {
-        super(group, (index, response) -> response, group.meter());
+    RepeatableCall(SessionGroup group, SessionId session, long sequence) {
+        super(group.context(), (index, response) -> response, group.context().meter());
         this.group = group;
         this.session = session;
         this.sequence = sequence;
@@ -43,7 +44,7 @@ final class RepeatableCall extends ProposalCall<Payload> {
         if (stored != null && stored.answer().size() == 0) {
             super.notDone(refusal);
         } else if (stored != null) {
-            Completion decoder = new SessionCompletion(this, group.group());
+            Completion decoder = new SessionCompletion(this, group.context().group());
             decoder.retried();
             decoder.done(stored.index(), stored.answer());
         } else if (failure instanceof NotDone here && concernsOnlyThisHost(here)) {

@@ -3,6 +3,8 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.message.Heartbeat;
+import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogRoom;
@@ -10,12 +12,14 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.PeerProgress;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.SnapshotTransfer;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.apply.DurableMachineState;
 import dev.lockstep.raft.runtime.apply.ProposalMemory;
+import dev.lockstep.raft.runtime.apply.ProposalValidator;
 import dev.lockstep.raft.runtime.apply.ResultPacer;
 import dev.lockstep.raft.runtime.apply.SessionMemory;
 import dev.lockstep.raft.runtime.apply.StateHashing;
@@ -27,7 +31,9 @@ import dev.lockstep.raft.runtime.request.Proposals;
 import dev.lockstep.raft.runtime.request.RefusalCauses;
 import dev.lockstep.raft.runtime.snapshot.BackupRequest;
 import dev.lockstep.raft.runtime.snapshot.ReplicaSnapshots;
+import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.runtime.time.LogClockSync;
+import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.RaftListener;
@@ -42,11 +48,12 @@ import org.jspecify.annotations.Nullable;
  * collaborators that it uses, and runs them in order at the end of each turn: see {@link #drain}.
  * Confined to the core loop unless noted.
  */
-public final class Replica {
+public final class Replica implements GroupTurn.Owner {
     private final RaftCore core;
     private final CoreLoop loop;
     private final LogStore store;
-    private final GroupHandle handle;
+    private final GroupContext context;
+    private final EventFeed events;
     private final StatusPublisher publisher;
     private final CoreDriver driver;
     private final ReplicaMemory memory;
@@ -73,24 +80,46 @@ public final class Replica {
     /** Null unless this replica is near its share of the log. */
     private @Nullable LogShare logShare;
 
-    public Replica(
-            RaftCore core,
+    /**
+     * What the replicas of a host share.
+     *
+     * @param readLoop reads uncached entries and outgoing snapshot chunks
+     * @param receiveLoop stores incoming snapshot chunks
+     */
+    public record Host(
             LogStore store,
             EventLoop readLoop,
-            GroupTasks snapshotLoop,
             EventLoop receiveLoop,
+            SessionMemory sessionMemory) {}
+
+    /**
+     * What a replica shares with its group's callers, which can use it before the replica opens.
+     *
+     * @param leaderKnown runs whenever the replica learns of a leader
+     */
+    public record Callers(
+            GroupContext context,
+            ProposalValidator validator,
+            AdmissionControl admission,
+            EventFeed events,
+            Runnable leaderKnown) {}
+
+    public Replica(
+            RaftCore core,
+            RaftOptions options,
+            Host host,
+            Callers callers,
             StateMachine machine,
             @Nullable DurableMachineState durable,
-            GroupHandle handle,
-            RaftOptions options,
-            RaftListener listener,
-            SessionMemory sessionMemory) {
-        GroupId group = handle.group();
-        GroupTurn turn = handle.turn();
+            GroupTasks snapshotLoop,
+            RaftListener listener) {
+        this.context = callers.context();
+        this.events = callers.events();
+        GroupId group = context.group();
+        GroupTurn turn = context.turn();
         this.core = core;
-        this.loop = handle.coreLoop();
-        this.store = store;
-        this.handle = handle;
+        this.loop = context.coreLoop();
+        this.store = host.store();
         core.allowSnapshot(false);
         core.readiness().opened(core.last().index());
         meter =
@@ -99,32 +128,33 @@ public final class Replica {
                         : new ReplicaMeter(group, loop.clock(), loop.metrics());
         ReplicaSender sender = new ReplicaSender(group, core.self(), turn, meter);
         LogClockSync logTime = new LogClockSync(core, loop.clock(), sender);
-        handle.view().logClock(logTime.clock());
-        publisher = new StatusPublisher(group, core.self(), handle.view(), listener, handle.log());
-        driver = new CoreDriver(core, handle, logTime, publisher, this::connection, options);
+        context.view().logClock(logTime.clock());
+        publisher =
+                new StatusPublisher(group, core.self(), context.view(), listener, context.log());
+        driver = new CoreDriver(core, context, logTime, publisher, this::connection, options);
         memory = new ReplicaMemory(core, loop, turn);
         ReplySender replies =
                 new ReplySender(
-                        loop, handle.callbacks().results(), turn, options, core::term, sender);
-        admin = new ReplicaAdmin(driver, handle, sender, replies);
+                        loop, context.callbacks().results(), turn, driver, core::term, sender);
+        admin = new ReplicaAdmin(driver, context, sender, replies);
         Proposals proposals =
                 new Proposals(
                         options.heartbeatInterval().dividedBy(2),
                         options.electionTimeout(),
-                        handle.pendingBytes(),
-                        handle::nextId,
-                        handle.callbacks().resultBatches());
+                        callers.admission().pendingBytes(),
+                        context::nextId,
+                        context.callbacks().resultBatches());
         AppendedProposals appended = new AppendedProposals(proposals);
-        applyTracker = new ApplyTracker(driver, handle, appended);
+        applyTracker = new ApplyTracker(driver, context, appended);
         applier =
                 new Applier(
                         group,
-                        handle.log(),
+                        context.log(),
                         machine,
                         durable,
-                        handle.applyQueue(),
-                        new ResultPacer(handle.applyQueue(), loop.timer, loop.clock()),
-                        handle.events(),
+                        context.applyQueue(),
+                        new ResultPacer(context.applyQueue(), loop.timer, loop.clock()),
+                        events,
                         applyTracker,
                         loop.clock(),
                         loop.metrics());
@@ -133,27 +163,28 @@ public final class Replica {
                 new ReplicaSnapshots(
                         group,
                         snapshotOwner,
-                        handle.log(),
-                        handle.view(),
+                        context.log(),
+                        context.view(),
                         applier,
                         store.snapshots(),
                         loop.shared().snapshots(),
-                        options,
                         snapshotLoop,
-                        receiveLoop,
-                        readLoop,
+                        host.receiveLoop(),
+                        host.readLoop(),
                         listener);
         ProposalMemory proposalMemory =
                 new ProposalMemory(
                         core,
-                        handle.validator(),
+                        callers.validator(),
                         memory.pinned(),
                         loop.budget(),
-                        handle.applyQueue().load());
+                        context.applyQueue().load());
         requests =
                 new ReplicaRequests(
                         driver,
-                        handle,
+                        context,
+                        callers.admission(),
+                        callers.validator(),
                         admin,
                         applier,
                         proposals,
@@ -161,12 +192,12 @@ public final class Replica {
                         proposalMemory,
                         sender,
                         replies);
-        SessionQuota.install(driver, handle, requests, applier, sessionMemory);
-        loader = new EntryLoader(driver, memory, handle, store, readLoop);
+        SessionQuota.install(driver, context, requests, applier, host.sessionMemory());
+        loader = new EntryLoader(driver, memory, context, store, host.readLoop());
         messages =
                 new ReplicaMessages(
                         driver,
-                        handle,
+                        context,
                         sender,
                         requests,
                         admin,
@@ -177,12 +208,12 @@ public final class Replica {
                         meter);
         writes = new ReplicaWrites(group, driver, messages, turn);
         ComparisonSchedule comparisons = compareWith(machine.stateHasher(), snapshotLoop);
-        duties = new LeaderDuties(driver, handle, requests, applier, logTime, comparisons);
-        housekeeping = new Housekeeping(driver, handle, sender, logTime, duties, publisher);
+        duties = new LeaderDuties(driver, context, requests, applier, logTime, comparisons);
+        housekeeping = new Housekeeping(driver, context, sender, logTime, duties, publisher);
         effects =
                 new ReplicaEffects(
                         driver,
-                        handle,
+                        context,
                         requests,
                         messages,
                         writes,
@@ -193,8 +224,10 @@ public final class Replica {
                         admin,
                         duties,
                         publisher,
+                        events,
+                        callers.leaderKnown(),
                         meter);
-        timer = new DeadlineTimer(housekeeping, turn);
+        timer = new DeadlineTimer(housekeeping::wake, turn);
     }
 
     private @Nullable ComparisonSchedule compareWith(
@@ -211,10 +244,37 @@ public final class Replica {
                         loop.shared().hashing(),
                         loop.shared().hashTurns(),
                         loop.clock(),
-                        handle.log(),
+                        context.log(),
                         applyTracker::hashed);
         applier.hashWith(hashing);
-        return new ComparisonSchedule(core, hashing, driver::step, handle.group().key());
+        return new ComparisonSchedule(core, hashing, driver::step, context.group().key());
+    }
+
+    // ---- the tasks of a turn ----
+
+    @Override
+    public void queued(Heartbeat heartbeat) {
+        messages.queued(heartbeat);
+    }
+
+    @Override
+    public void receive(ReplicaId from, Message message) {
+        messages.receive(from, message);
+    }
+
+    @Override
+    public void receive(List<Envelope> run) {
+        messages.receive(run);
+    }
+
+    @Override
+    public void chargeEntries() {
+        memory.chargeEntries();
+    }
+
+    @Override
+    public @Nullable WorkingSet workingSet() {
+        return core.isQuiescent() ? null : new WorkingSet(this, leads());
     }
 
     // ---- the end of a turn ----
@@ -223,7 +283,8 @@ public final class Replica {
      * Ends a turn, whose tasks have delivered messages, syncs, applied batches and new requests.
      * Everything that they caused shares one write and one append per follower.
      */
-    void drain() {
+    @Override
+    public void drain() {
         long now = driver.startDrain();
         requests.deliverResults();
         if (driver.isClosed()) {
@@ -258,7 +319,7 @@ public final class Replica {
 
     /** Tells the core how much it may append, send and apply in this turn. */
     private void updateLimits(long now) {
-        logShare = LogShare.update(logShare, driver, handle, store, now);
+        logShare = LogShare.update(logShare, driver, context, store, now);
         messages.resumeAppends();
         memory.beforeDrain();
         // A subscriber on a follower's host may wait for any entry.
@@ -290,7 +351,7 @@ public final class Replica {
     }
 
     private void updateView() {
-        handle.view().update(core, requests.unfinishedProposals());
+        context.view().update(core, requests.unfinishedProposals());
     }
 
     private void arm(long requestDeadlineNanos) {
@@ -302,15 +363,15 @@ public final class Replica {
     private void armDeferral(long now) {
         long deadline = core.deferralDeadlineNanos();
         if (deferralTimer == null && deadline != RaftCore.NO_DEADLINE) {
-            deferralTimer = new DeferralTimer(driver, handle.turn());
+            deferralTimer = new DeferralTimer(driver, context.turn());
         }
         if (deferralTimer != null) {
             deferralTimer.setFor(deadline, now);
         }
     }
 
-    /** Settles the memory accounts. Called after {@link #drain}, even if that failed. */
-    void settleMemory() {
+    @Override
+    public void settleMemory() {
         memory.settleAccounts();
     }
 
@@ -324,16 +385,12 @@ public final class Replica {
         return driver;
     }
 
-    GroupHandle handle() {
-        return handle;
+    GroupContext context() {
+        return context;
     }
 
     ReplicaRequests requests() {
         return requests;
-    }
-
-    ReplicaMessages messages() {
-        return messages;
     }
 
     ReplicaAdmin admin() {
@@ -395,8 +452,8 @@ public final class Replica {
         snapshots.restoreAtOpen(
                 snapshot,
                 () -> {
-                    handle.turn().post(() -> core.readiness().restoringAtOpen(false));
-                    handle.view().applied(snapshot.position().index());
+                    context.turn().post(() -> core.readiness().restoringAtOpen(false));
+                    context.view().applied(snapshot.position().index());
                 });
     }
 
@@ -443,16 +500,13 @@ public final class Replica {
     }
 
     void changeOptions(RaftOptions next) {
-        admin.changeOptions(next);
         requests.changeOptions(next);
-        duties.changeOptions(next);
-        snapshots.changeOptions(next);
         driver.changeOptions(next);
     }
 
     /** Reports a change in the log's free space, with the fault if the disk is full. */
     void spaceChanged(LogRoom space, @Nullable Fault diskFull) {
-        handle.view().diskFull(diskFull);
+        context.view().diskFull(diskFull);
         step(new Event.SpaceChanged(space));
     }
 
@@ -480,12 +534,12 @@ public final class Replica {
                 effects.run(driver.nowNanos());
                 failIfHalted();
             }
-            String cause = handle.view().noLeaderCause();
+            String cause = context.view().noLeaderCause();
             NotDone why =
                     new NotDone(
                             NotDone.Reason.CLOSED,
                             "group "
-                                    + handle.group()
+                                    + context.group()
                                     + " was closed on this host; nothing was done"
                                     + (cause == null ? "" : ". It had no leader: " + cause));
             requests.failReads(why);
@@ -504,7 +558,6 @@ public final class Replica {
             requests.close();
             applier.close();
             timer.cancel();
-            loop.replicas().remove(this);
             memory.close();
             loader.close();
             snapshots.abandon(new SnapshotTask.Abandon());
@@ -513,7 +566,7 @@ public final class Replica {
 
     /** Fails all pending requests except the reads on the apply queue. */
     private void failWaiting(NotDone why) {
-        handle.events().fail(why);
+        events.fail(why);
         admin.failCopyCounts(why);
         requests.failWaiting(why);
         snapshots.failAll(why);

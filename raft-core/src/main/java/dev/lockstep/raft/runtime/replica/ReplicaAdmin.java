@@ -39,7 +39,7 @@ final class ReplicaAdmin implements AdminCoordinator.Owner {
     private final AnnouncedRole announced;
     private final ReplicaSender sender;
     private final RaftCore core;
-    private final GroupHandle handle;
+    private final GroupContext context;
     private final ReplySender replies;
     private final AdminCoordinator coordinator;
     private final PeerListCheck peerList;
@@ -47,17 +47,22 @@ final class ReplicaAdmin implements AdminCoordinator.Owner {
     /** Null until this replica asks a leader for a count. */
     private @Nullable CopyCountRequests copyCounts;
 
-    ReplicaAdmin(CoreDriver driver, GroupHandle handle, ReplicaSender sender, ReplySender replies) {
+    ReplicaAdmin(
+            CoreDriver driver, GroupContext context, ReplicaSender sender, ReplySender replies) {
         this.driver = driver;
         this.announced = driver.announced();
         this.sender = sender;
         this.core = driver.core();
-        this.handle = handle;
+        this.context = context;
         this.replies = replies;
         this.coordinator =
-                new AdminCoordinator(
-                        handle.coreLoop(), driver.options(), core.self(), this, handle.view());
-        this.peerList = new PeerListCheck(core, handle);
+                new AdminCoordinator(context.coreLoop(), core.self(), this, context.view());
+        this.peerList = new PeerListCheck(core, context);
+    }
+
+    @Override
+    public RaftOptions options() {
+        return driver.options();
     }
 
     @Override
@@ -72,7 +77,7 @@ final class ReplicaAdmin implements AdminCoordinator.Owner {
 
     @Override
     public Map<NodeId, Boolean> connections() {
-        return handle.coreLoop().replicas().connections();
+        return context.coreLoop().peers().states();
     }
 
     // ---- requests of this host ----
@@ -84,7 +89,7 @@ final class ReplicaAdmin implements AdminCoordinator.Owner {
 
     void awaitVoter(NodeId node, Waiter<Configuration> waiter) {
         coordinator.awaitVoter(node, waiter);
-        handle.turn().schedule(); // fails the waiter if the replica has halted
+        context.turn().schedule(); // fails the waiter if the replica has halted
     }
 
     /** Returns the possible targets for leader balancing. */
@@ -102,7 +107,7 @@ final class ReplicaAdmin implements AdminCoordinator.Owner {
     }
 
     void change(MembershipChange change, long untilNanos, Waiter<Configuration> waiter) {
-        coordinator.change(handle.nextId(), change, untilNanos, waiter, announced.fault());
+        coordinator.change(context.nextId(), change, untilNanos, waiter, announced.fault());
     }
 
     /** Obtains the leader's count of the other members that have persisted the index. */
@@ -111,28 +116,29 @@ final class ReplicaAdmin implements AdminCoordinator.Owner {
             waiter.succeed(countCopies(index));
             return;
         }
-        long id = handle.nextId();
+        long id = context.nextId();
         ReplicaId leader = announced.leader();
         if (leader == null || !sender.sendSoon(leader, new CountCopies(id, index))) {
             waiter.fail(
                     NoLeaderCause.explain(
                             CopyCountRequests.noResponse(),
-                            NoLeaderCause.of(core, handle.view(), connections())));
+                            NoLeaderCause.of(core, context.view(), connections())));
             return;
         }
         copyCounts().add(id, waiter);
-        long expiryNanos = handle.clock().nanoTime() + driver.options().electionTimeout().toNanos();
+        long expiryNanos =
+                context.clock().nanoTime() + driver.options().electionTimeout().toNanos();
         EventLoop.Cancellation unused =
-                handle.coreLoop()
+                context.coreLoop()
                         .at(Math.min(expiryNanos, untilNanos), () -> copyCounts().expire(id));
     }
 
     /** Counts the members, excluding this leader and witnesses, that have persisted the index. */
     private int countCopies(long index) {
         core.suspendDeferral(); // the caller may be waiting for every follower
-        handle.turn().schedule();
+        context.turn().schedule();
         return CopyCountRequests.count(
-                core.peers(handle.clock().nanoTime()), handle.view().configuration(), index);
+                core.peers(context.clock().nanoTime()), context.view().configuration(), index);
     }
 
     private CopyCountRequests copyCounts() {
@@ -148,15 +154,14 @@ final class ReplicaAdmin implements AdminCoordinator.Owner {
         coordinator.changeFor(
                 new Ticket(from, request.id()),
                 replies.to(from, request.id()),
-                handle.nextId(),
+                context.nextId(),
                 request.change());
     }
 
     void onCountCopies(ReplicaId from, CountCopies count) {
         ReplyCompletion reply = replies.to(from, count.id());
         // A probe precedes a change, to which a closing leader may never respond.
-        if (announced.leads()
-                && !(LeaderProbe.isProbe(count.id()) && handle.lifecycle().isClosing())) {
+        if (announced.leads() && !(LeaderProbe.isProbe(count.id()) && context.isClosing())) {
             reply.done(count.index(), ReplyFields.encodeCopyCount(countCopies(count.index())));
         } else {
             reply.notLeader();
@@ -198,10 +203,6 @@ final class ReplicaAdmin implements AdminCoordinator.Owner {
 
     void leaderChanged(Role role, @Nullable ReplicaId leader) {
         coordinator.leaderChanged(role, leader);
-    }
-
-    void changeOptions(RaftOptions next) {
-        coordinator.changeOptions(next);
     }
 
     boolean hasChangeInFlight() {

@@ -12,6 +12,7 @@ import dev.lockstep.raft.runtime.log.FaultRecorder;
 import dev.lockstep.raft.runtime.monitor.ReplicaMeter;
 import dev.lockstep.raft.runtime.monitor.StatusPublisher;
 import dev.lockstep.raft.runtime.snapshot.ReplicaSnapshots;
+import dev.lockstep.raft.runtime.subscription.EventFeed;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaEffects implements Effect.Runner {
     private final CoreDriver driver;
     private final RaftCore core;
-    private final GroupHandle handle;
+    private final GroupContext context;
     private final ReplicaRequests requests;
     private final ReplicaMessages messages;
     private final ReplicaWrites writes;
@@ -30,6 +31,8 @@ final class ReplicaEffects implements Effect.Runner {
     private final ReplicaAdmin admin;
     private final LeaderDuties duties;
     private final StatusPublisher publisher;
+    private final EventFeed events;
+    private final Runnable leaderKnown;
     private final @Nullable ReplicaMeter meter;
 
     /** When the current drain started. */
@@ -37,7 +40,7 @@ final class ReplicaEffects implements Effect.Runner {
 
     ReplicaEffects(
             CoreDriver driver,
-            GroupHandle handle,
+            GroupContext context,
             ReplicaRequests requests,
             ReplicaMessages messages,
             ReplicaWrites writes,
@@ -48,10 +51,12 @@ final class ReplicaEffects implements Effect.Runner {
             ReplicaAdmin admin,
             LeaderDuties duties,
             StatusPublisher publisher,
+            EventFeed events,
+            Runnable leaderKnown,
             @Nullable ReplicaMeter meter) {
         this.core = driver.core();
         this.driver = driver;
-        this.handle = handle;
+        this.context = context;
         this.requests = requests;
         this.messages = messages;
         this.writes = writes;
@@ -62,6 +67,8 @@ final class ReplicaEffects implements Effect.Runner {
         this.admin = admin;
         this.duties = duties;
         this.publisher = publisher;
+        this.events = events;
+        this.leaderKnown = leaderKnown;
         this.meter = meter;
     }
 
@@ -137,7 +144,7 @@ final class ReplicaEffects implements Effect.Runner {
                 new Configuration(effect.index(), effect.membership(), effect.committed());
         publisher.configurationChanged(now);
         admin.configurationChanged(now);
-        handle.events().membershipChanged(now.membership().contains(core.self()));
+        events.membershipChanged(now.membership().contains(core.self()));
     }
 
     @Override
@@ -163,12 +170,12 @@ final class ReplicaEffects implements Effect.Runner {
         }
         driver.announced().changed(role, effect.term(), leader);
         driver.tickDue(true);
-        handle.turn().forgetWorkingSet();
+        context.turn().forgetWorkingSet();
         duties.roleChanged(role == Role.LEADER, effect.term());
         requests.leaderChanged(leader, effect.term());
         publisher.roleChanged(role, effect.term(), leader);
         if (leader != null) {
-            handle.catchUp().leaderKnown();
+            leaderKnown.run();
         }
         admin.leaderChanged(role, leader);
     }
@@ -180,12 +187,12 @@ final class ReplicaEffects implements Effect.Runner {
         driver.tickDue(true);
         duties.roleChanged(false, core.term());
         if (FaultRecorder.isDurable(fault, core)) {
-            handle.view().roleChanged(Role.FOLLOWER, core.term(), null); // until the report
+            context.view().roleChanged(Role.FOLLOWER, core.term(), null); // until the report
             CompletableFuture<Void> unusedReport =
-                    handle.coreLoop()
+                    context.coreLoop()
                             .faults()
-                            .record(handle.group(), fault)
-                            .thenAccept(recorded -> handle.turn().post(() -> report(recorded)));
+                            .record(context.group(), fault)
+                            .thenAccept(recorded -> context.turn().post(() -> report(recorded)));
         } else {
             report(fault);
         }

@@ -34,7 +34,7 @@ final class ReplicaMessages {
 
     private final CoreDriver driver;
     private final RaftCore core;
-    private final GroupHandle handle;
+    private final GroupContext context;
     private final CoreLoop loop;
     private final ReplicaSender sender;
     private final ReplicaRequests requests;
@@ -55,7 +55,7 @@ final class ReplicaMessages {
 
     ReplicaMessages(
             CoreDriver driver,
-            GroupHandle handle,
+            GroupContext context,
             ReplicaSender sender,
             ReplicaRequests requests,
             ReplicaAdmin admin,
@@ -66,8 +66,8 @@ final class ReplicaMessages {
             @Nullable ReplicaMeter meter) {
         this.driver = driver;
         this.core = driver.core();
-        this.handle = handle;
-        this.loop = handle.coreLoop();
+        this.context = context;
+        this.loop = context.coreLoop();
         this.sender = sender;
         this.admin = admin;
         this.loader = loader;
@@ -93,7 +93,7 @@ final class ReplicaMessages {
      */
     private boolean isSuperseded(Heartbeat heartbeat) {
         return --queuedHeartbeats > 0
-                && loop.replicas().areMany()
+                && loop.hasManyReplicas()
                 && newestTerm == heartbeat.term()
                 && newestRound >= heartbeat.round();
     }
@@ -142,12 +142,12 @@ final class ReplicaMessages {
         } else if (message instanceof LogTimeReply reply) {
             long now = loop.clock().nanoTime();
             long timeoutNanos = driver.options().electionTimeout().toNanos();
-            loop.replicas().delays().responded(from.node(), reply.sentNanos(), now, timeoutNanos);
+            loop.peers().delays().responded(from.node(), reply.sentNanos(), now, timeoutNanos);
             logTime.onReply(from, reply);
         } else if (message instanceof AppendEntries append && throttle.drops(from, append)) {
-            handle.turn().schedule();
+            context.turn().schedule();
         } else if (message instanceof EntryCopy copy && !loader.isCopy(copy.entry())) {
-            handle.log()
+            context.log()
                     .warn(
                             LOG,
                             "{} sent {} a copy of entry {} of group {} that does not "
@@ -155,7 +155,7 @@ final class ReplicaMessages {
                             from,
                             core.self(),
                             copy.entry().position(),
-                            handle.group());
+                            context.group());
         } else {
             deliver(from, message);
         }

@@ -59,7 +59,7 @@ public final class ReplicaQuiescence implements HostFailureDetector.QuiescentFol
             quiescent = !quiescent;
             publisher.quiescenceChanged(quiescent);
             if (quiescent) {
-                connectionVersion = loop.replicas().connectionVersion();
+                connectionVersion = loop.peers().version();
                 register();
                 core.freeMemory(); // all entries are durable and unlikely to be read soon
             } else {
@@ -93,8 +93,8 @@ public final class ReplicaQuiescence implements HostFailureDetector.QuiescentFol
     }
 
     private void replayConnections() {
-        if (connectionVersion != loop.replicas().connectionVersion()) {
-            loop.replicas().connections().forEach(connections::changed);
+        if (connectionVersion != loop.peers().version()) {
+            loop.peers().states().forEach(connections::changed);
         }
     }
 
@@ -145,16 +145,16 @@ public final class ReplicaQuiescence implements HostFailureDetector.QuiescentFol
     }
 
     private boolean isConnected(NodeId peer) {
-        return loop.replicas().connections().getOrDefault(peer, true);
+        return loop.peers().states().getOrDefault(peer, true);
     }
 
     /** Delivers a connection event, or defers it if the replica has become quiescent meanwhile. */
     void connectionChanged(NodeId peer, boolean connected) {
         if (!needsEvent(peer, connected)) {
-            connectionVersion = loop.replicas().connectionVersion() - 1;
+            connectionVersion = loop.peers().version() - 1;
         } else if (quiescent && !connected) {
-            loop.replicas()
-                    .connections()
+            loop.peers()
+                    .states()
                     .forEach(connections::changed); // includes the events that it missed
         } else {
             connections.changed(peer, connected);

@@ -16,7 +16,7 @@ import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.apply.ProposalGate;
 import dev.lockstep.raft.runtime.apply.ProposalMemory;
-import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.apply.ProposalValidator;
 import dev.lockstep.raft.runtime.loop.MessageSender;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
 import dev.lockstep.raft.runtime.request.AppendedProposals;
@@ -37,7 +37,6 @@ import dev.lockstep.raft.spi.ReadLevel;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Holds one replica's pending proposals and reads, including those that peers forward, and offers
@@ -45,7 +44,6 @@ import org.slf4j.Logger;
  * which would be cache misses. Confined to the core loop.
  */
 final class ReplicaRequests {
-    private static final Logger LOG = Loggers.of(ReplicaRequests.class);
 
     /** The most read index requests that stay outstanding for one read. */
     private static final int MAX_REQUESTS_PER_READ = 8;
@@ -53,7 +51,9 @@ final class ReplicaRequests {
     private final CoreDriver driver;
     private final RaftCore core;
     private final AnnouncedRole announced;
-    private final GroupHandle handle;
+    private final GroupContext context;
+    private final AdmissionControl admission;
+    private final ProposalValidator validator;
     private final ReplicaAdmin admin;
     private final Applier applier;
     private final Proposals proposals;
@@ -79,11 +79,16 @@ final class ReplicaRequests {
     /** Whether the admission's last update saw pending bytes, so that it must also see them end. */
     private boolean hadBacklog;
 
-    private boolean watchingWait;
+    private boolean servesForwarders;
+
+    /** Null until a call has waited for a leader. */
+    private @Nullable LeaderWaitWarning waitWarning;
 
     ReplicaRequests(
             CoreDriver driver,
-            GroupHandle handle,
+            GroupContext context,
+            AdmissionControl admission,
+            ProposalValidator validator,
             ReplicaAdmin admin,
             Applier applier,
             Proposals proposals,
@@ -94,25 +99,27 @@ final class ReplicaRequests {
         this.driver = driver;
         this.core = driver.core();
         this.announced = driver.announced();
-        this.handle = handle;
+        this.context = context;
+        this.admission = admission;
+        this.validator = validator;
         this.admin = admin;
         this.applier = applier;
         this.proposals = proposals;
         this.appended = appended;
-        this.refusals = new RefusalCauses(handle.admission()::retryHint);
+        this.refusals = new RefusalCauses(admission::retryHint);
         this.forwarder = new Forwarder(proposals, refusals, network);
         this.gate =
                 new ProposalGate(
                         core,
-                        handle.validator(),
+                        validator,
                         memory,
                         driver.options(),
-                        handle.applyQueue().load(),
+                        context.applyQueue().load(),
                         proposals,
                         appended,
                         forwarder,
                         refusals,
-                        handle.admission()::queueFull);
+                        admission::queueFull);
         this.replies = replies;
     }
 
@@ -127,19 +134,35 @@ final class ReplicaRequests {
     /** Proposes an entry that no client waits for, regardless of the limits on admission. */
     void proposeAsLeader(EntryKind kind, Payload payload) {
         if (!driver.isClosed()) {
-            Completion unobserved = new ProposalCall<>(handle, (index, result) -> result, null);
+            Completion unobserved = new ProposalCall<>(context, (index, result) -> result, null);
             Proposal proposal =
                     new Proposal(
-                            handle.nextId(), kind, payload, unobserved, handle.deadlineNanos());
-            handle.admission().accept(proposal.weightBytes());
+                            context.nextId(), kind, payload, unobserved, context.deadlineNanos());
+            admission.accept(proposal.weightBytes());
             propose(proposal);
         }
+    }
+
+    /** Proposes a command that passes the queues. Returns its refusal, or null if it is valid. */
+    @Nullable NotDone proposeScheduled(Payload command, Completion completion) {
+        NotDone refusal = context.counted(validator.refusal(command, context.options()));
+        if (refusal == null) {
+            Proposal proposal =
+                    new Proposal(
+                            context.nextId(),
+                            command.compact(),
+                            completion,
+                            context.deadlineNanos());
+            admission.accept(proposal.weightBytes());
+            propose(proposal.relayed(ForwardProposal.URGENT_STREAM, 0, 0));
+        }
+        return refusal;
     }
 
     void read(PendingRead<?> read, ReadLevel level) {
         if (core.self().isWitness() && read.query() == null) {
             read.routed(PendingCall.Route.CORE_COMPLETION);
-            Waiter<NodeId> known = new Waiter<>(handle.callbacks().completionLoop());
+            Waiter<NodeId> known = new Waiter<>(context.callbacks().completionLoop());
             CompletableFuture<NodeId> unusedEnd =
                     known.future()
                             .whenComplete(
@@ -159,7 +182,7 @@ final class ReplicaRequests {
                             NotDone.Reason.WITNESS,
                             core.self()
                                     + " is a witness of group "
-                                    + handle.group()
+                                    + context.group()
                                     + " and has no state; read from another host"));
             return;
         }
@@ -174,7 +197,7 @@ final class ReplicaRequests {
                 warnIfStillWaiting();
             }
         }
-        handle.turn().schedule(); // so that its deadline is scheduled
+        context.turn().schedule(); // so that its deadline is scheduled
     }
 
     void awaitLeader(Waiter<NodeId> waiter) {
@@ -185,37 +208,19 @@ final class ReplicaRequests {
         } else {
             waiter.succeed(leader.node());
         }
-        handle.turn().schedule(); // fails the waiter if the replica has halted
+        context.turn().schedule(); // fails the waiter if the replica has halted
     }
 
-    /** Logs the cause for calls that have no deadline, and so no exception to carry it. */
     private void warnIfStillWaiting() {
-        if (!watchingWait && announced.leader() == null) {
-            watchingWait = true;
-            // The timer must not keep a closed replica and its state machine reachable.
-            GroupLifecycle lifecycle = handle.lifecycle();
-            handle.coreLoop()
-                    .after(
-                            driver.options().proposalTimeout().toNanos(),
-                            () ->
-                                    lifecycle.submit(
-                                            false,
-                                            open -> open.requests().warnOfWait(),
-                                            closed -> {}));
-        }
-    }
-
-    private void warnOfWait() {
-        watchingWait = false;
-        String cause = handle.view().noLeaderCause();
-        if (cause != null) {
-            handle.log().warn(LOG, "{} is waiting for a leader: {}", handle.group(), cause);
+        if (announced.leader() == null) {
+            waitWarning = waitWarning == null ? new LeaderWaitWarning(context) : waitWarning;
+            waitWarning.start(driver.options().proposalTimeout());
         }
     }
 
     private Reads reads() {
         if (reads == null) {
-            reads = new Reads(handle.nextId());
+            reads = new Reads(context.nextId());
         }
         return reads;
     }
@@ -225,14 +230,14 @@ final class ReplicaRequests {
     /** Appends, holds or refuses a forwarded proposal. */
     void onForward(ReplicaId from, ForwardProposal forward) {
         hasProposals = true;
-        handle.lifecycle().proposalForwarded();
+        servesForwarders = true;
         if (forward.isUrgent()) {
             replies.markUrgent(from, forward.id());
         }
         ReplyCompletion reply = replies.to(from, forward.id());
-        if (handle.lifecycle().isClosing() || core.fault() != null) {
+        if (context.isClosing() || core.fault() != null) {
             reply.notLeader(); // retry at the next leader
-        } else if (!forward.isUrgent() && handle.admission().isCacheOverfull()) {
+        } else if (!forward.isUrgent() && admission.isCacheOverfull()) {
             reply.notDone(refusals.overloaded());
         } else {
             gate.receive(from, forward, reply, driver.nowNanos());
@@ -248,7 +253,7 @@ final class ReplicaRequests {
         hasProposals = true;
         long now = driver.nowNanos();
         if (reply.outcome() == ProposalReply.Outcome.OVERLOADED) {
-            handle.admission().refusedByLeader(ReplyFields.retryHint(reply), now);
+            admission.refusedByLeader(ReplyFields.retryHint(reply), now);
         }
         if (forwarder.replied(from, reply, now)) {
             retryLater(); // or the proposal would bounce until a new leader is known
@@ -260,12 +265,14 @@ final class ReplicaRequests {
     void readReady(Effect.ReadReady effect) {
         Lease lease = effect.lease();
         LeaseCheck check =
-                lease == null ? null : new LeaseCheck(lease, handle.clock(), this::retryWithQuorum);
+                lease == null
+                        ? null
+                        : new LeaseCheck(lease, context.clock(), this::retryWithQuorum);
         reads().ready(effect.id(), effect.index(), check);
     }
 
     private void retryWithQuorum(PendingRead<?> read) {
-        handle.turn().post(() -> read(read, ReadLevel.LINEARIZABLE));
+        context.turn().post(() -> read(read, ReadLevel.LINEARIZABLE));
     }
 
     void readRefused(Effect.ReadRefused effect) {
@@ -274,7 +281,8 @@ final class ReplicaRequests {
     }
 
     private void retryLater() {
-        retryNanos = handle.clock().nanoTime() + driver.options().heartbeatInterval().toNanos() / 2;
+        retryNanos =
+                context.clock().nanoTime() + driver.options().heartbeatInterval().toNanos() / 2;
     }
 
     void leadershipLost() {
@@ -282,16 +290,16 @@ final class ReplicaRequests {
     }
 
     void leaderChanged(@Nullable ReplicaId leader, long term) {
-        forwarder.leaderChanged(leader, term, handle.clock().nanoTime());
+        forwarder.leaderChanged(leader, term, context.clock().nanoTime());
         forwarder.awaitFormerLeader(
                 leader,
                 term,
                 node -> admin.connections().getOrDefault(node, false),
-                handle.clock().nanoTime());
+                context.clock().nanoTime());
         if (reads != null) {
             reads.retry(Long.MAX_VALUE); // the former leader may never respond
         }
-        retryNanos = handle.clock().nanoTime(); // offer waiting requests at once
+        retryNanos = context.clock().nanoTime(); // offer waiting requests at once
     }
 
     // ---- the phases of a drain, in order ----
@@ -309,7 +317,7 @@ final class ReplicaRequests {
             expireProposals(now);
         }
         if (hasReads && reads().deadlineNanos() <= now) {
-            String cause = handle.view().noLeaderCause();
+            String cause = context.view().noLeaderCause();
             reads().expire(now, (read, why) -> read.fail(NoLeaderCause.explain(why, cause)));
         }
         if (hasReads && announced.leader() == null) {
@@ -329,7 +337,7 @@ final class ReplicaRequests {
             }
         }
         if (proposals.deadlineNanos() <= now) {
-            proposals.expire(now, handle.view().noLeaderCause());
+            proposals.expire(now, context.view().noLeaderCause());
         }
     }
 
@@ -399,7 +407,7 @@ final class ReplicaRequests {
     /** Updates admission and the gate after a drain, and returns when requests need the next. */
     long updateBackpressure(long now) {
         if (hasProposals || hasReads || hadBacklog) {
-            hadBacklog = handle.admission().viewUpdated(proposals.refusedBytes(), now);
+            hadBacklog = admission.viewUpdated(proposals.refusedBytes(), now);
         }
         long deadline = Long.MAX_VALUE;
         if (hasProposals) {
@@ -453,6 +461,11 @@ final class ReplicaRequests {
 
     // ---- status and shutdown ----
 
+    /** Returns whether another replica has forwarded a proposal to this one. */
+    boolean servesForwarders() {
+        return servesForwarders;
+    }
+
     boolean hasProposalsInFlight() {
         return proposals.hasInFlight();
     }
@@ -463,7 +476,6 @@ final class ReplicaRequests {
     }
 
     void changeOptions(RaftOptions next) {
-        replies.changeOptions(next);
         gate.changeOptions(next);
     }
 

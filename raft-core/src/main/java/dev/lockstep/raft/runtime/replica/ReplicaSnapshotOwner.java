@@ -5,6 +5,7 @@ import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.PeerProgress;
+import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotTransfer;
 import dev.lockstep.raft.runtime.snapshot.SnapshotOwner;
@@ -29,6 +30,11 @@ final class ReplicaSnapshotOwner implements SnapshotOwner {
         this.turn = turn;
         this.sender = sender;
         this.applyTracker = applyTracker;
+    }
+
+    @Override
+    public RaftOptions options() {
+        return driver.options();
     }
 
     @Override

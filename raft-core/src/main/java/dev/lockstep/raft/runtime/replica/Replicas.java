@@ -10,13 +10,10 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.GroupView;
-import dev.lockstep.raft.runtime.monitor.PeerDelays;
 import dev.lockstep.raft.spi.HostIdentity;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -27,25 +24,22 @@ import org.slf4j.Logger;
 public final class Replicas {
     private static final Logger LOG = Loggers.of(Replicas.class);
 
-    /** The heartbeats and elections of fewer groups cannot keep a loop overloaded. */
-    private static final int MANY = 32;
-
     private final CoreLoop loop;
     private final Map<Long, Replica> byKey = new LinkedHashMap<>();
     private LogRoom space = LogRoom.ENOUGH;
     private @Nullable Fault diskFull;
 
-    /** Read by any thread. */
-    private final Map<NodeId, Boolean> connections = new ConcurrentSkipListMap<>();
-
-    private final PeerDelays delays = new PeerDelays(connections);
-    private final Map<NodeId, Long> connectedNanos = new HashMap<>();
-
-    /** Incremented on every connection event. */
-    private int connectionVersion;
-
-    Replicas(CoreLoop loop) {
+    public Replicas(CoreLoop loop) {
         this.loop = loop;
+    }
+
+    public CoreLoop loop() {
+        return loop;
+    }
+
+    /** Runs an action on this loop. Thread-safe. */
+    public void post(Consumer<Replicas> action) {
+        loop.post(() -> action.accept(this));
     }
 
     /** Returns the replica with the group key, or null if it is not open on this loop. */
@@ -53,18 +47,9 @@ public final class Replicas {
         return byKey.get(group);
     }
 
-    /** Returns whether this loop has enough groups to need protection from election storms. */
-    boolean areMany() {
-        return byKey.size() >= MANY;
-    }
-
-    PeerDelays delays() {
-        return delays;
-    }
-
     void add(Replica replica) {
-        byKey.put(replica.handle().group().key(), replica);
-        loop.owners().put(replica.handle().group().key(), replica.handle().turn());
+        byKey.put(replica.context().group().key(), replica);
+        loop.register(replica.context().group().key(), replica.context().turn());
         if (space != LogRoom.ENOUGH) {
             replica.spaceChanged(space, diskFull);
         }
@@ -72,19 +57,22 @@ public final class Replicas {
         if (self.wasClearedRecently()) {
             replica.step(new Event.DirectoryCleared(self.node()));
         }
-        connections.forEach(
-                (peer, connected) -> {
-                    // Bootstrap must also know the connected peers, because a silent one may hold
-                    // an existing replica.
-                    if (!connected || replica.core().role() == Role.FOUNDING) {
-                        replica.connection(peer, connected);
-                    }
-                });
+        loop.peers()
+                .states()
+                .forEach(
+                        (peer, connected) -> {
+                            // Bootstrap must also know the connected peers, because a silent one
+                            // may hold
+                            // an existing replica.
+                            if (!connected || replica.core().role() == Role.FOUNDING) {
+                                replica.connection(peer, connected);
+                            }
+                        });
     }
 
     void remove(Replica replica) {
-        byKey.remove(replica.handle().group().key(), replica);
-        loop.owners().remove(replica.handle().group().key(), replica.handle().turn());
+        byKey.remove(replica.context().group().key(), replica);
+        loop.unregister(replica.context().group().key(), replica.context().turn());
     }
 
     /**
@@ -96,7 +84,7 @@ public final class Replicas {
         space = now;
         diskFull = cause;
         for (Replica replica : byKey.values()) {
-            replica.handle().turn().add(() -> replica.spaceChanged(now, cause));
+            replica.context().turn().add(() -> replica.spaceChanged(now, cause));
         }
     }
 
@@ -120,20 +108,18 @@ public final class Replicas {
     public void fail(Fault fault) {
         byKey.values()
                 .forEach(
-                        each -> each.handle().turn().add(() -> each.step(new Event.Failed(fault))));
+                        each ->
+                                each.context()
+                                        .turn()
+                                        .add(() -> each.step(new Event.Failed(fault))));
     }
 
     /** Reports a connection event. Most quiescent replicas learn of it only when they wake. */
     public void connection(NodeId peer, boolean connected) {
-        connections.put(peer, connected);
-        delays.forget(peer);
-        if (connected) {
-            connectedNanos.put(peer, loop.clock().nanoTime());
-        }
-        connectionVersion++;
+        loop.peers().changed(peer, connected, loop.clock().nanoTime());
         for (Replica replica : byKey.values()) {
             if (replica.quiescence().needsEvent(peer, connected)) {
-                replica.handle()
+                replica.context()
                         .turn()
                         .add(() -> replica.quiescence().connectionChanged(peer, connected));
             }
@@ -145,7 +131,7 @@ public final class Replicas {
         Event event = new Event.DirectoryCleared(peer);
         for (Replica replica : byKey.values()) {
             if (replica.core().role() == Role.LEADER) {
-                replica.handle().turn().add(() -> replica.step(event));
+                replica.context().turn().add(() -> replica.step(event));
             }
         }
     }
@@ -158,31 +144,8 @@ public final class Replicas {
             boolean follows = leader != null && leader.node().equals(peer);
             if ((follows && !replica.core().isQuiescent())
                     || replica.core().isFullVoterWithWitnesses()) {
-                replica.handle().turn().add(() -> replica.step(event));
+                replica.context().turn().add(() -> replica.step(event));
             }
         }
-    }
-
-    /** Returns whether a connection to the peer was established at or after the given time. */
-    boolean hasConnectedSince(NodeId peer, long nanos) {
-        return connectedNanos.getOrDefault(peer, Long.MIN_VALUE) >= nanos;
-    }
-
-    /** Returns a counter that changes with every connection event. */
-    int connectionVersion() {
-        return connectionVersion;
-    }
-
-    /** Returns whether each peer that the transport has reported is connected. */
-    Map<NodeId, Boolean> connections() {
-        return connections;
-    }
-
-    /** Returns the connected peers, sorted. Thread-safe. */
-    public List<NodeId> connectedPeers() {
-        return connections.entrySet().stream()
-                .filter(Map.Entry::getValue)
-                .map(Map.Entry::getKey)
-                .toList();
     }
 }

@@ -4,13 +4,13 @@ import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.ProposalReply.Outcome;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.HostResults;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.MessageSender;
 import dev.lockstep.raft.runtime.loop.Throwables;
+import dev.lockstep.raft.runtime.options.OptionsSource;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyCompletion.Reply;
 import dev.lockstep.raft.spi.EventLoop;
@@ -54,7 +54,7 @@ final class ReplySender {
     private final CoreLoop loop;
     private final HostResults results;
     private final GroupTurn turn;
-    private RaftOptions options;
+    private final OptionsSource source;
     private final LongSupplier term;
     private final MessageSender network;
 
@@ -90,13 +90,13 @@ final class ReplySender {
             CoreLoop loop,
             HostResults results,
             GroupTurn turn,
-            RaftOptions options,
+            OptionsSource source,
             LongSupplier term,
             MessageSender network) {
         this.loop = loop;
         this.results = results;
         this.turn = turn;
-        this.options = options;
+        this.source = source;
         this.term = term;
         this.network = network;
     }
@@ -168,7 +168,7 @@ final class ReplySender {
             Unsent kept =
                     new Unsent(
                             limitSize(reply),
-                            loop.clock().nanoTime() + options.proposalTimeout().toNanos());
+                            loop.clock().nanoTime() + source.options().proposalTimeout().toNanos());
             boolean isFirst = unsent.isEmpty();
             if (isFirst) {
                 unsent = new HashMap<>();
@@ -219,12 +219,12 @@ final class ReplySender {
     }
 
     private void scheduleResend() {
-        Duration pause = options.electionTimeout();
+        Duration pause = source.options().electionTimeout();
         if (hasPending()) {
             pause =
                     hasLargeResult()
                             ? LARGE_RESULT_PAUSE
-                            : options.heartbeatInterval().dividedBy(2);
+                            : source.options().heartbeatInterval().dividedBy(2);
         }
         EventLoop.Cancellation unused =
                 turn.at(loop.clock().nanoTime() + pause.toNanos(), this::resend);
@@ -259,7 +259,7 @@ final class ReplySender {
 
     /** Returns whether a reply is queued for a connected peer. */
     boolean hasPending() {
-        Map<NodeId, Boolean> connections = loop.replicas().connections();
+        Map<NodeId, Boolean> connections = loop.peers().states();
         return unsent.keySet().stream()
                 .anyMatch(to -> connections.getOrDefault(to.node(), Boolean.FALSE));
     }
@@ -272,9 +272,5 @@ final class ReplySender {
                         results.of(to.node())
                                 .release(queue.stream().mapToLong(Unsent::bytes).sum()));
         unsent = Collections.emptyMap();
-    }
-
-    void changeOptions(RaftOptions next) {
-        options = next;
     }
 }

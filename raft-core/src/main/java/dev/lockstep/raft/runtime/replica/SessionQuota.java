@@ -31,7 +31,7 @@ final class SessionQuota {
     private static final long PAUSE_NANOS = 1_000_000_000;
 
     private final ReplicaRequests requests;
-    private final GroupHandle handle;
+    private final GroupContext context;
     private final SessionMemory.Share share;
     private long nextCheckNanos = Long.MIN_VALUE;
     private long checkedBytes;
@@ -40,34 +40,35 @@ final class SessionQuota {
     private long proposedBytes;
     private long warnedBudgetBytes;
 
-    private SessionQuota(GroupHandle handle, ReplicaRequests requests, SessionMemory.Share share) {
+    private SessionQuota(
+            GroupContext context, ReplicaRequests requests, SessionMemory.Share share) {
         this.requests = requests;
-        this.handle = handle;
+        this.context = context;
         this.share = share;
     }
 
     /** Bounds a new replica's session results. Called before it receives any event. */
     static void install(
             CoreDriver driver,
-            GroupHandle handle,
+            GroupContext context,
             ReplicaRequests requests,
             Applier applier,
             SessionMemory memory) {
-        Trigger trigger = new Trigger(handle, requests, memory);
+        Trigger trigger = new Trigger(context, requests, memory);
         applier.limitSessions(
                 trigger.share, () -> driver.post(new Event.Snapshots(new SnapshotEvent.Wanted())));
-        handle.view().sessionUse(trigger);
+        context.view().sessionUse(trigger);
     }
 
     /** Creates the quota's state at the first check, which a group without sessions never has. */
     private static final class Trigger implements Runnable, Supplier<QuotaUse> {
-        private final GroupHandle handle;
+        private final GroupContext context;
         private final ReplicaRequests requests;
         private final SessionMemory.Share share;
         private @Nullable SessionQuota quota;
 
-        Trigger(GroupHandle handle, ReplicaRequests requests, SessionMemory memory) {
-            this.handle = handle;
+        Trigger(GroupContext context, ReplicaRequests requests, SessionMemory memory) {
+            this.context = context;
             this.requests = requests;
             this.share = memory.newShare(this);
         }
@@ -75,7 +76,7 @@ final class SessionQuota {
         @Override
         public void run() {
             if (quota == null) {
-                quota = new SessionQuota(handle, requests, share);
+                quota = new SessionQuota(context, requests, share);
             }
             quota.check();
         }
@@ -87,16 +88,16 @@ final class SessionQuota {
     }
 
     private void check() {
-        long nowNanos = handle.clock().nanoTime();
+        long nowNanos = context.clock().nanoTime();
         long usedBytes = share.usedBytes();
-        if (handle.view().roleView().role() != Role.LEADER
+        if (context.view().roleView().role() != Role.LEADER
                 || (nowNanos < nextCheckNanos && usedBytes < checkedBytes + CHECK_BYTES)) {
             return;
         }
         nextCheckNanos = nowNanos + CHECK_NANOS;
         checkedBytes = usedBytes;
         long current = share.use().quotaBytes();
-        MemberCapabilities members = share.members(handle.view().configuration());
+        MemberCapabilities members = share.members(context.view().configuration());
         long wanted = share.wantedQuotaBytes(members);
         boolean raises = current != 0 && wanted > current;
         raiseAtNanos = raises ? Math.min(raiseAtNanos, nowNanos + RAISE_DELAY_NANOS) : NEVER;
@@ -111,7 +112,7 @@ final class SessionQuota {
         if (!raises) {
             warnOfSmallestMember(members, wanted);
         }
-        handle.turn().post(() -> propose(wanted, current == 0));
+        context.turn().post(() -> propose(wanted, current == 0));
     }
 
     /** Warns once per budget, because the quota also falls when other groups hold more. */
@@ -120,7 +121,7 @@ final class SessionQuota {
             return;
         }
         warnedBudgetBytes = members.memoryBytes();
-        handle.log()
+        context.log()
                 .warn(
                         LOG,
                         "Member {} has a smaller memory budget ({} bytes) than others, which lowers the session "
@@ -128,22 +129,22 @@ final class SessionQuota {
                                 + "refused above the quota. Raise memory-bytes or the heap on that member",
                         members.smallestMember(),
                         members.memoryBytes(),
-                        handle.group(),
+                        context.group(),
                         quotaBytes);
     }
 
     /** Runs on the core loop. */
     private void propose(long bytes, boolean isFirst) {
-        if (handle.view().roleView().role() != Role.LEADER) {
+        if (context.view().roleView().role() != Role.LEADER) {
             return;
         }
         if (isFirst) {
-            handle.log()
+            context.log()
                     .info(
                             LOG,
                             "Limiting the session results of group {} to {} bytes. Its members cannot "
                                     + "return to a version without quotas while the limit is in force or in their logs",
-                            handle.group(),
+                            context.group(),
                             bytes);
         }
         requests.proposeAsLeader(EntryKind.SESSION_QUOTA, Payload.of(bytes));

@@ -34,7 +34,7 @@ final class WorkingSet {
                     ReplicaRequests ReplicaWrites ReplicaMemory ReplicaQuiescence ReplicaMeter
                     ReplicaSnapshots LeaderDuties DeadlineTimer AppendThrottle GroupAccount SyncGate
                     ApplyTracker ApplyHandoff Applier ApplyQueue EventCollector AppendedProposals
-                    Proposals GroupHandle GroupView LogClockSync LogClock
+                    Proposals GroupContext GroupView LogClockSync LogClock
                     RaftCore RaftState RoleManager MessageDispatcher StorageDispatcher Environment
                     BootstrapState TermState HardState Outbox Health StallTimer Readiness
                     FullDiskLag DiskMonitor WriteLatency KnownLeader Configurations LogView
@@ -54,8 +54,8 @@ final class WorkingSet {
                     ProposalGate ProposalAppender ProposalMemory ProposalValidator ProposalQueue
                     ProposalList ProposalOrder ProposalStream Forwarder ForwardedProposals
                     HeldForwards AppendedStreams Position ApplyWindow ApplyLoad CostEstimate ResultSize
-                    AdmissionControl DrainRate PendingBytes GroupLifecycle CommandScheduler
-                    DeferralTimer SessionExpiry ProposalInbox
+                    AdmissionControl DrainRate PendingBytes CommandScheduler
+                    DeferralTimer SessionExpiry
                     """);
 
     private static final int REFERENCES_PER_CACHE_LINE = 16;

@@ -17,12 +17,13 @@ public final class SessionChanges {
 
     public static <T> CompletableFuture<T> propose(
             SessionGroup group, SessionChange change, Function<Payload, T> mapper) {
-        return group.callbacks()
+        return group.context()
+                .callbacks()
                 .failStop()
                 .call(
                         () -> {
                             ProposalCall<T> call =
-                                    group.proposalCall((index, response) -> mapper.apply(response));
+                                    group.newCall((index, response) -> mapper.apply(response));
                             CompletableFuture<T> result = call.future();
                             group.proposeInSession(EntryKind.SESSION, change.encode(), call);
                             return result;
@@ -32,7 +33,8 @@ public final class SessionChanges {
     /** Returns those of an immutable list of sessions that are not open, linearizably. */
     public static CompletableFuture<List<SessionId>> ended(
             SessionGroup group, List<SessionId> sessions) {
-        return group.callbacks()
+        return group.context()
+                .callbacks()
                 .failStop()
                 .call(() -> group.inspect(state -> openFlags(state, sessions)))
                 .thenApply(

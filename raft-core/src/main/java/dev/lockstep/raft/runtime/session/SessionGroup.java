@@ -4,35 +4,23 @@ import dev.lockstep.raft.applied.AppliedState;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Stamped;
-import dev.lockstep.raft.runtime.monitor.ProposalMeter;
+import dev.lockstep.raft.runtime.replica.GroupContext;
 import dev.lockstep.raft.runtime.request.Completion;
-import dev.lockstep.raft.runtime.request.PendingCall;
 import dev.lockstep.raft.runtime.request.ProposalCall;
 import dev.lockstep.raft.runtime.request.ResultMapper;
-import dev.lockstep.raft.spi.EventLoop;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The operations of a group that its sessions use. Thread-safe unless noted. */
-public interface SessionGroup extends PendingCall.Group {
-    RaftOptions options();
+/** The operations of a group that its sessions use. Thread-safe. */
+public interface SessionGroup {
+    GroupContext context();
 
-    /** Returns whether the group has neither closed nor halted on this host. */
-    boolean acceptsRequests();
-
-    /** Sets a timer that is cancelled when the group stops. Must be called on the core loop. */
-    EventLoop.Cancellation afterUnlessStopped(long delayNanos, Runnable task);
-
-    /** Returns a new request ID. IDs start at a random value to avoid reuse after a restart. */
-    long nextId();
-
-    /** Returns a meter for a proposal that starts now, or null if the host has no metrics. */
-    @Nullable ProposalMeter meter();
-
-    <T> ProposalCall<T> proposalCall(ResultMapper<T> mapper);
+    /** Returns the call for a proposal that starts now. */
+    default <T> ProposalCall<T> newCall(ResultMapper<T> mapper) {
+        return new ProposalCall<>(context(), mapper, context().meter());
+    }
 
     /**
      * Returns and counts the refusal of a command that is too large or invalid, or returns null.

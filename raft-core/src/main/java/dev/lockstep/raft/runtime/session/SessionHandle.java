@@ -59,10 +59,10 @@ public final class SessionHandle {
 
     public static <S> CompletableFuture<S> open(
             SessionGroup group, Function<SessionHandle, S> mapper) {
-        ProposalCall<Payload> request = group.proposalCall((at, index) -> index);
+        ProposalCall<Payload> request = group.newCall((at, index) -> index);
         CompletableFuture<S> opened = request.future().newIncompleteFuture();
         // Nonces must differ between clients, as request IDs do.
-        long nonce = group.nextId();
+        long nonce = group.context().nextId();
         DerivedCall.whenComplete(
                 request.future(),
                 opened,
@@ -72,7 +72,7 @@ public final class SessionHandle {
                     } else {
                         SessionHandle session =
                                 new SessionHandle(group, new SessionId(index.asLong(), nonce));
-                        group.coreLoop().post(session::keepAliveLater);
+                        group.context().coreLoop().post(session::keepAliveLater);
                         if (!opened.complete(mapper.apply(session))) {
                             session.close(); // the caller gave up, so it has no owner
                         }
@@ -81,9 +81,9 @@ public final class SessionHandle {
         SessionChange open =
                 new SessionChange.Open(
                         nonce,
-                        group.options().maxSessions(),
-                        group.options().maxSessionAnswers(),
-                        group.options().sessionTimeout().toMillis());
+                        group.context().options().maxSessions(),
+                        group.context().options().maxSessionAnswers(),
+                        group.context().options().sessionTimeout().toMillis());
         group.proposeInSession(EntryKind.SESSION, open.encode(), request);
         return opened;
     }
@@ -94,7 +94,7 @@ public final class SessionHandle {
     }
 
     public FailStop failStop() {
-        return group.callbacks().failStop();
+        return group.context().callbacks().failStop();
     }
 
     public SessionId id() {
@@ -144,7 +144,7 @@ public final class SessionHandle {
         if (failure != null) {
             return failure.notDone();
         }
-        int limit = group.options().maxSessionAnswers();
+        int limit = group.context().options().maxSessionAnswers();
         if (!inFlight.isEmpty() && inFlight.last() + 1 - inFlight.lowest() >= limit) {
             return new NotDone(
                     NotDone.Reason.SESSION_FULL,
@@ -166,7 +166,7 @@ public final class SessionHandle {
         private final long sequence;
 
         NumberedCall(long sequence) {
-            super(group, (index, result) -> result, group.meter());
+            super(group.context(), (index, result) -> result, group.context().meter());
             this.sequence = sequence;
         }
 
@@ -214,7 +214,7 @@ public final class SessionHandle {
         } else if (releaseNow) {
             releaseResults();
         } else if (releaseSoon) {
-            group.coreLoop().post(this::releaseResultsLater);
+            group.context().coreLoop().post(this::releaseResultsLater);
         }
     }
 
@@ -223,7 +223,8 @@ public final class SessionHandle {
     }
 
     private void releaseResultsLater() {
-        group.coreLoop()
+        group.context()
+                .coreLoop()
                 .after(
                         ResultRelease.DELAY_NANOS,
                         () -> {
@@ -253,8 +254,9 @@ public final class SessionHandle {
     // ---- keep alive ----
 
     private void keepAliveLater() {
-        if (group.acceptsRequests()) {
-            keepAliveTimer = group.afterUnlessStopped(keepAliveIntervalNanos(), this::keepAlive);
+        if (group.context().refusal() == null) {
+            keepAliveTimer =
+                    group.context().afterUnlessStopped(keepAliveIntervalNanos(), this::keepAlive);
         }
     }
 
@@ -268,7 +270,7 @@ public final class SessionHandle {
     private void keepAlive() {
         boolean idle;
         synchronized (this) {
-            if (permanentRefusal != null || !group.acceptsRequests()) {
+            if (permanentRefusal != null || group.context().refusal() != null) {
                 return;
             }
             idle = !used;
@@ -281,7 +283,7 @@ public final class SessionHandle {
     }
 
     private long keepAliveIntervalNanos() {
-        return group.options().sessionTimeout().toNanos() / USES_PER_TIMEOUT;
+        return group.context().options().sessionTimeout().toNanos() / USES_PER_TIMEOUT;
     }
 
     private void sendKeepAlive(long timeoutNanos) {
@@ -300,14 +302,15 @@ public final class SessionHandle {
      */
     private void proposeWithRetry(
             Supplier<SessionChange> change, long timeoutNanos, Consumer<@Nullable Throwable> then) {
-        ProposalCall<Payload> result = group.proposalCall((index, done) -> done);
+        ProposalCall<Payload> result = group.newCall((index, done) -> done);
         whenEnded(
                 result,
                 (done, cause) -> {
                     long pause =
                             cause instanceof Overloaded full ? pauseNanos(full) : Long.MAX_VALUE;
                     if (pause <= timeoutNanos) {
-                        group.coreLoop()
+                        group.context()
+                                .coreLoop()
                                 .after(
                                         pause,
                                         () -> proposeWithRetry(change, timeoutNanos - pause, then));
@@ -355,7 +358,7 @@ public final class SessionHandle {
                             "session " + id + " was closed by its client; nothing was done");
             now = inFlight.isEmpty();
         }
-        group.coreLoop().post(this::cancelKeepAlive);
+        group.context().coreLoop().post(this::cancelKeepAlive);
         if (now) {
             proposeClose();
         }
@@ -365,7 +368,7 @@ public final class SessionHandle {
     private void proposeClose() {
         proposeWithRetry(
                 () -> new SessionChange.Close(id),
-                group.options().sessionTimeout().toNanos(),
+                group.context().options().sessionTimeout().toNanos(),
                 cause -> {});
     }
 }

@@ -4,7 +4,6 @@ import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.NodeId;
-import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.spi.MemoryBudget;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +25,6 @@ public final class DownloadAdmission {
 
     private final SnapshotMemory memory;
     private final SnapshotOwner replica;
-    private RaftOptions options;
 
     private @Nullable Reservation reservation;
 
@@ -52,10 +50,9 @@ public final class DownloadAdmission {
         }
     }
 
-    public DownloadAdmission(SnapshotMemory memory, SnapshotOwner replica, RaftOptions options) {
+    public DownloadAdmission(SnapshotMemory memory, SnapshotOwner replica) {
         this.memory = memory;
         this.replica = replica;
-        this.options = options;
     }
 
     /** Returns whether a request may be sent now. If not, the replica waits for its turn. */
@@ -121,7 +118,7 @@ public final class DownloadAdmission {
     }
 
     private long reservedBytes() {
-        return (long) options.snapshotChunkBytes() + SnapshotMemory.FILE_BYTES;
+        return (long) replica.options().snapshotChunkBytes() + SnapshotMemory.FILE_BYTES;
     }
 
     /** Returns the memory that is reserved for chunks, or 0 without a reservation. */
@@ -130,7 +127,7 @@ public final class DownloadAdmission {
     }
 
     private long windowBytes(Reservation held) {
-        return options.snapshotChunkBytes() + held.window.bytes();
+        return replica.options().snapshotChunkBytes() + held.window.bytes();
     }
 
     private @Nullable Reservation reserve(NodeId source) {
@@ -173,7 +170,8 @@ public final class DownloadAdmission {
                         replica.post(() -> check(held));
                     }
                 },
-                (IDLE_ELECTION_TIMEOUTS * options.electionTimeout().toNanos()) << doublings);
+                (IDLE_ELECTION_TIMEOUTS * replica.options().electionTimeout().toNanos())
+                        << doublings);
     }
 
     private void check(Reservation held) {
@@ -204,9 +202,5 @@ public final class DownloadAdmission {
 
     private void step(SnapshotEvent event) {
         replica.step(new Event.Snapshots(event));
-    }
-
-    public void changeOptions(RaftOptions next) {
-        options = next;
     }
 }

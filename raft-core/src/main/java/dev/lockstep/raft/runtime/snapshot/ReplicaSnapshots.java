@@ -7,7 +7,6 @@ import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.NotDone;
-import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.runtime.admin.Waiter;
@@ -50,7 +49,6 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private final GroupTasks writeLoop;
     private final EventLoop receiveLoop;
     private final EventLoop readLoop;
-    private RaftOptions options;
     private final RaftListener listener;
     private @Nullable Helpers helpers;
     private long newest;
@@ -74,7 +72,6 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
             Applier applier,
             SnapshotStore store,
             SnapshotMemory memory,
-            RaftOptions options,
             GroupTasks writeLoop,
             EventLoop receiveLoop,
             EventLoop readLoop,
@@ -90,7 +87,6 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         this.writeLoop = writeLoop;
         this.receiveLoop = receiveLoop;
         this.readLoop = readLoop;
-        this.options = options;
         this.listener = listener;
     }
 
@@ -106,7 +102,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private Helpers helpers() {
         if (helpers == null) {
             Executor receiving = receiveLoop::execute;
-            DownloadAdmission download = new DownloadAdmission(memory, replica, options);
+            DownloadAdmission download = new DownloadAdmission(memory, replica);
             helpers =
                     new Helpers(
                             download,
@@ -413,13 +409,6 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
 
     public DownloadAdmission download() {
         return helpers().download;
-    }
-
-    public void changeOptions(RaftOptions next) {
-        options = next;
-        if (helpers != null) {
-            helpers.download.changeOptions(next);
-        }
     }
 
     /** Returns the recipient of incoming chunks. */

@@ -5,9 +5,10 @@ import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.options.OptionsSource;
 
 /** The replica that snapshot tasks report to. Called on its core loop unless noted. */
-public interface SnapshotOwner {
+public interface SnapshotOwner extends OptionsSource {
     /** Runs the task in the replica's next turn. Thread-safe. */
     void post(Runnable task);
 

@@ -7,14 +7,13 @@ import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.SuppliedClock;
+import dev.lockstep.raft.runtime.log.HostLogMemory;
 import dev.lockstep.raft.runtime.loop.CallbackBacklog;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.request.DrainRate;
 import dev.lockstep.raft.runtime.request.PendingBytes;
 import dev.lockstep.raft.spi.MemoryBudget;
-import dev.lockstep.raft.spi.RaftMetrics;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.Test;
 
@@ -25,16 +24,18 @@ class AdmissionControlTest {
     private final PendingBytes pendingBytes = new PendingBytes(new LongAdder());
     private final DrainRate drainRate =
             new DrainRate(Duration.ofMillis(100), Duration.ofMillis(7), Duration.ofSeconds(10));
+    private final MemoryBudget budget = new MemoryBudget(MemoryBudget.MIN_LIMIT_BYTES);
     private final GroupView view = new GroupView();
     private final AdmissionControl shedding =
             new AdmissionControl(
                     GroupId.of("g"),
-                    RecordingTransport.coreLoop(
-                            new SuppliedClock(() -> nowNanos), new ArrayList<>(), RaftMetrics.NONE),
-                    RaftOptions.defaults(),
+                    new SuppliedClock(() -> nowNanos),
+                    budget,
+                    new HostLogMemory(budget, Integer.MAX_VALUE, Integer.MAX_VALUE),
+                    RaftOptions::defaults,
                     view,
                     pendingBytes,
-                    new CallbackBacklog(new MemoryBudget(MemoryBudget.MIN_LIMIT_BYTES)),
+                    new CallbackBacklog(budget),
                     drainRate);
 
     @Test

@@ -42,7 +42,7 @@ class ReplicaTurnTest {
 
     @Test
     void writeRunsNoHousekeepingUntilTheNextHeartbeat() {
-        GroupHandle handle = leader.handle();
+        GroupHandle handle = hosts.handleOf(leader);
         handle.view().noLeaderCause(UNPUBLISHED);
 
         CompletableFuture<Payload> sum = handle.propose(Payload.of(1));
@@ -60,13 +60,13 @@ class ReplicaTurnTest {
     void roleChangeCausedByAnAppendRunsHousekeepingAtOnce() {
         hosts.isLost = envelope -> true;
         hosts.sent.clear();
-        leader.handle().view().noLeaderCause(UNPUBLISHED);
+        leader.context().view().noLeaderCause(UNPUBLISHED);
 
         announceNewLeader(follower, leader);
         hosts.settle();
 
         assertThat(leader.leads()).isFalse();
-        assertThat(leader.handle().view().noLeaderCause()).isNull();
+        assertThat(leader.context().view().noLeaderCause()).isNull();
         assertThat(hosts.sent).anyMatch(each -> each.message() instanceof RequestLogTime);
     }
 
@@ -86,11 +86,11 @@ class ReplicaTurnTest {
     @Test
     void proposalInTheTurnOfALeaderChangeWaitsForTheFormerLeadersReply() {
         hosts.isLost = envelope -> true;
-        CompletableFuture<Payload> unusedFirst = follower.handle().propose(Payload.of(1));
+        CompletableFuture<Payload> unusedFirst = hosts.handleOf(follower).propose(Payload.of(1));
         hosts.settle();
 
         announceNewLeader(replicas.get(2), follower);
-        CompletableFuture<Payload> unusedSecond = follower.handle().propose(Payload.of(2));
+        CompletableFuture<Payload> unusedSecond = hosts.handleOf(follower).propose(Payload.of(2));
         hosts.settle();
 
         assertThat(forwards()).hasSize(1);
@@ -102,11 +102,11 @@ class ReplicaTurnTest {
         hosts.isLost = envelope -> envelope.message() instanceof ForwardProposal;
         List<CompletableFuture<Payload>> sums =
                 List.of(1, 10, 100).stream()
-                        .map(addend -> follower.handle().propose(Payload.of(addend)))
+                        .map(addend -> hosts.handleOf(follower).propose(Payload.of(addend)))
                         .toList();
         hosts.settle();
 
-        CoreLoop loop = leader.handle().coreLoop();
+        CoreLoop loop = leader.context().coreLoop();
         loop.post(() -> loop.received(forwards()));
 
         assertThat(sums).map(sum -> hosts.get(sum).asLong()).containsExactly(1L, 11L, 111L);
@@ -117,15 +117,16 @@ class ReplicaTurnTest {
         RaftOptions oneEntry = RaftOptions.defaults().with().maxUncommittedBytes(1).build();
         SteppedHosts small = new SteppedHosts(oneEntry, new RaftListener() {});
         List<Replica> group = small.open("sum", SumMachine::new);
-        GroupHandle handle = group.get(0).handle();
+        GroupHandle handle = small.handleOf(group.get(0));
         assertThat(small.get(handle.propose(Payload.of(1))).asLong()).isEqualTo(1);
         small.isLost = envelope -> envelope.message() instanceof ForwardProposal;
-        CompletableFuture<Payload> unusedForward = group.get(1).handle().propose(Payload.of(10));
+        CompletableFuture<Payload> unusedForward =
+                small.handleOf(group.get(1)).propose(Payload.of(10));
         small.settle();
 
         // The forward fills the backlog after the local proposal has been admitted.
         List<Envelope> forward = small.sent.stream().filter(small.isLost).toList();
-        handle.coreLoop().post(() -> handle.coreLoop().received(forward));
+        handle.context().coreLoop().post(() -> handle.context().coreLoop().received(forward));
         CompletableFuture<Payload> rejected = handle.propose(Payload.of(100));
         assertThat(rejected).isNotDone();
         small.settle();
@@ -157,7 +158,7 @@ class ReplicaTurnTest {
                         .findAny()
                         .orElseThrow();
         for (int i = 0; i < 10; i++) {
-            CompletableFuture<Payload> unused = group.get(0).handle().propose(Payload.of(1));
+            CompletableFuture<Payload> unused = hosts.handleOf(group.get(0)).propose(Payload.of(1));
         }
         hosts.runUntil(victim.core()::isDistrusted);
         hosts.pause("log");
@@ -177,8 +178,8 @@ class ReplicaTurnTest {
         };
     }
 
-    private static CompletableFuture<Payload> readSequentially(Replica replica) {
-        return replica.handle().read(Payload.EMPTY, ReadLevel.sequential(0));
+    private CompletableFuture<Payload> readSequentially(Replica replica) {
+        return hosts.handleOf(replica).read(Payload.EMPTY, ReadLevel.sequential(0));
     }
 
     private List<Envelope> forwards() {
@@ -192,7 +193,8 @@ class ReplicaTurnTest {
         RaftCore core = to.core();
         AppendEntries append =
                 new AppendEntries(core.term() + 1, core.last(), List.of(), core.commitIndex());
-        GroupHandle handle = to.handle();
-        handle.coreLoop().received(new Envelope(handle.group().key(), from.core().self(), append));
+        GroupContext context = to.context();
+        context.coreLoop()
+                .received(new Envelope(context.group().key(), from.core().self(), append));
     }
 }

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,7 @@ final class SteppedHosts implements Workers, Clock {
     private Predicate<String> isPaused = name -> false;
     private final List<Runnable> pausedTasks = new ArrayList<>();
     private final List<RaftHost> hosts = new ArrayList<>();
+    private final Map<GroupContext, GroupHandle> opened = new HashMap<>();
     private final Map<NodeId, Transport.Receiver> receivers = new LinkedHashMap<>();
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final PriorityQueue<Timer> timers =
@@ -81,12 +83,18 @@ final class SteppedHosts implements Workers, Clock {
     List<Replica> open(String name, Supplier<StateMachine> machines) {
         List<GroupHandle> handles =
                 hosts.stream().map(host -> handleOf(host.open(name, machines.get()))).toList();
+        handles.forEach(handle -> opened.put(handle.context(), handle));
         runUntil(() -> handles.stream().allMatch(SteppedHosts::knowsLeader));
         settle();
         return handles.stream()
                 .map(handle -> handle.lifecycle().openReplica())
                 .sorted(Comparator.comparing(replica -> !replica.leads()))
                 .toList();
+    }
+
+    /** Returns the entry point for calls to a replica. */
+    GroupHandle handleOf(Replica replica) {
+        return opened.get(replica.context());
     }
 
     private static boolean knowsLeader(GroupHandle handle) {

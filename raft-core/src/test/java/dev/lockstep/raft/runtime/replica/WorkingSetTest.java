@@ -39,7 +39,7 @@ class WorkingSetTest {
     private void proposeOnLeaders() {
         for (Replica replica : replicas) {
             if (replica.leads()) {
-                CompletableFuture<Payload> unused = replica.handle().propose(Payload.of(1));
+                CompletableFuture<Payload> unused = hosts.handleOf(replica).propose(Payload.of(1));
             }
         }
         hosts.settle();
@@ -94,6 +94,6 @@ class WorkingSetTest {
     }
 
     private static boolean hasSet(Replica replica) {
-        return replica.handle().turn().prefetch(0) > 0;
+        return replica.context().turn().prefetch(0) > 0;
     }
 }
