@@ -57,7 +57,7 @@ record BackupCall<T>(
                     }
                 });
         admission.accept(barrier.weightBytes());
-        replica.requests().read(barrier, ReadLevel.LINEARIZABLE);
+        replica.reads().read(barrier, ReadLevel.LINEARIZABLE);
     }
 
     private void snapshot(Replica replica, long index) {

@@ -40,7 +40,7 @@ final class CommandScheduler {
 
     private final CoreDriver driver;
     private final GroupContext context;
-    private final ReplicaRequests requests;
+    private final ReplicaProposals proposals;
     private final Applier applier;
     private final long term;
 
@@ -78,12 +78,12 @@ final class CommandScheduler {
     CommandScheduler(
             CoreDriver driver,
             GroupContext context,
-            ReplicaRequests requests,
+            ReplicaProposals proposals,
             Applier applier,
             long term) {
         this.driver = driver;
         this.context = context;
-        this.requests = requests;
+        this.proposals = proposals;
         this.applier = applier;
         this.term = term;
     }
@@ -178,7 +178,7 @@ final class CommandScheduler {
         attempted = command;
         busy = true;
         Attempt attempt = new Attempt(command.dueMillis());
-        NotDone refusal = requests.proposeScheduled(command.command(), attempt);
+        NotDone refusal = proposals.proposeScheduled(command.command(), attempt);
         if (refusal != null) {
             reportRefusal(refusal);
             attempt.notDone(refusal);

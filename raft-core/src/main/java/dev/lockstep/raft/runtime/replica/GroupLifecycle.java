@@ -187,7 +187,7 @@ public final class GroupLifecycle {
                 new Request(read.deadlineNanos != Long.MAX_VALUE) {
                     @Override
                     void start(Replica open) {
-                        open.requests().read(read, level);
+                        open.reads().read(read, level);
                     }
 
                     @Override
@@ -393,7 +393,7 @@ public final class GroupLifecycle {
      * successor still forwards proposals here, and without a refusal their outcome is unknown.
      */
     private void lingerAndDrain() {
-        if (replica != null && replica.requests().servesForwarders() && !replica.leads()) {
+        if (replica != null && replica.proposals().servesForwarders() && !replica.leads()) {
             handedOver().complete(null);
             long lingerNanos =
                     Math.min(context.options().electionTimeout().toNanos() / 4, MAX_LINGER_NANOS);

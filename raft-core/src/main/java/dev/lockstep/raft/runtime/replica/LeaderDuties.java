@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class LeaderDuties {
     private final CoreDriver driver;
     private final GroupContext context;
-    private final ReplicaRequests requests;
+    private final ReplicaProposals proposals;
     private final Applier applier;
     private final LogClockSync logTime;
 
@@ -35,13 +35,13 @@ final class LeaderDuties {
     LeaderDuties(
             CoreDriver driver,
             GroupContext context,
-            ReplicaRequests requests,
+            ReplicaProposals proposals,
             Applier applier,
             LogClockSync logTime,
             @Nullable ComparisonSchedule comparisons) {
         this.driver = driver;
         this.context = context;
-        this.requests = requests;
+        this.proposals = proposals;
         this.applier = applier;
         this.logTime = logTime;
         this.comparisons = comparisons;
@@ -59,13 +59,13 @@ final class LeaderDuties {
             applier.followSchedule(null);
             tickNanos = Long.MAX_VALUE;
         } else if (scheduler == null || scheduler.term() != term) {
-            scheduler = new CommandScheduler(driver, context, requests, applier, term);
+            scheduler = new CommandScheduler(driver, context, proposals, applier, term);
             applier.followSchedule(scheduler.newReader());
         }
     }
 
     private void proposeExpiry(Payload expire) {
-        context.turn().post(() -> requests.proposeAsLeader(EntryKind.SESSION, expire));
+        context.turn().post(() -> proposals.proposeAsLeader(EntryKind.SESSION, expire));
     }
 
     /**

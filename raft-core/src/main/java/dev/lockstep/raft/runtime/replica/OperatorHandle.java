@@ -60,7 +60,7 @@ public final class OperatorHandle {
     }
 
     public CompletableFuture<NodeId> awaitLeader() {
-        return submit(false, (open, waiter) -> open.requests().awaitLeader(waiter));
+        return submit(false, (open, waiter) -> open.reads().awaitLeader(waiter));
     }
 
     public CompletableFuture<Configuration> awaitVoter(NodeId node) {

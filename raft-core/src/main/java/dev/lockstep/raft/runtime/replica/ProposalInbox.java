@@ -74,7 +74,7 @@ final class ProposalInbox extends GroupTurn.Task {
     private void start(List<Proposal> taken, Replica open) {
         for (Proposal proposal : taken) {
             admission.taken(proposal.weightBytes());
-            open.requests().propose(proposal);
+            open.proposals().propose(proposal);
         }
     }
 }

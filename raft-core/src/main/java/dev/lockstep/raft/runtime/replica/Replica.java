@@ -62,10 +62,12 @@ public final class Replica implements GroupTurn.Owner {
     private final Applier applier;
     private final ReplicaSnapshotOwner snapshotOwner;
     private final ReplicaSnapshots snapshots;
-    private final ReplicaRequests requests;
+    private final OfferPause pause;
+    private final ReplicaProposals proposals;
+    private final ReplicaReads reads;
     private final EntryLoader loader;
     private final ReplicaMessages messages;
-    private final ReplicaWrites writes;
+    private final ReplicaLogWrites writes;
     private final LeaderDuties duties;
     private final Housekeeping housekeeping;
     private final ReplicaEffects effects;
@@ -137,14 +139,14 @@ public final class Replica implements GroupTurn.Owner {
                 new ReplySender(
                         loop, context.callbacks().results(), turn, driver, core::term, sender);
         admin = new ReplicaAdmin(driver, context, sender, replies);
-        Proposals proposals =
+        Proposals pending =
                 new Proposals(
                         options.heartbeatInterval().dividedBy(2),
                         options.electionTimeout(),
                         callers.admission().pendingBytes(),
                         context::nextId,
                         context.callbacks().resultBatches());
-        AppendedProposals appended = new AppendedProposals(proposals);
+        AppendedProposals appended = new AppendedProposals(pending);
         applyTracker = new ApplyTracker(driver, context, appended);
         applier =
                 new Applier(
@@ -179,42 +181,44 @@ public final class Replica implements GroupTurn.Owner {
                         memory.pinned(),
                         loop.budget(),
                         context.applyQueue().load());
-        requests =
-                new ReplicaRequests(
+        pause = new OfferPause(driver, loop.clock());
+        reads = new ReplicaReads(driver, context, admin, applier, pause);
+        proposals =
+                new ReplicaProposals(
                         driver,
                         context,
                         callers.admission(),
                         callers.validator(),
-                        admin,
-                        applier,
-                        proposals,
+                        pause,
+                        pending,
                         appended,
                         proposalMemory,
                         sender,
                         replies);
-        SessionQuota.install(driver, context, requests, applier, host.sessionMemory());
+        SessionQuota.install(driver, context, proposals, applier, host.sessionMemory());
         loader = new EntryLoader(driver, memory, context, store, host.readLoop());
         messages =
                 new ReplicaMessages(
                         driver,
                         context,
                         sender,
-                        requests,
+                        proposals,
                         admin,
                         loader,
                         snapshots,
                         logTime,
                         new AppendThrottle(core, memory),
                         meter);
-        writes = new ReplicaWrites(group, driver, messages, turn);
+        writes = new ReplicaLogWrites(group, driver, messages, turn);
         ComparisonSchedule comparisons = compareWith(machine.stateHasher(), snapshotLoop);
-        duties = new LeaderDuties(driver, context, requests, applier, logTime, comparisons);
+        duties = new LeaderDuties(driver, context, proposals, applier, logTime, comparisons);
         housekeeping = new Housekeeping(driver, context, sender, logTime, duties, publisher);
         effects =
                 new ReplicaEffects(
                         driver,
                         context,
-                        requests,
+                        proposals,
+                        reads,
                         messages,
                         writes,
                         applyTracker,
@@ -286,7 +290,7 @@ public final class Replica implements GroupTurn.Owner {
     @Override
     public void drain() {
         long now = driver.startDrain();
-        requests.deliverResults();
+        proposals.deliverResults();
         if (driver.isClosed()) {
             return;
         }
@@ -302,17 +306,17 @@ public final class Replica implements GroupTurn.Owner {
         applyTracker.start(memory.awaitsStateMachine(), applier.publishesEvents(), now);
         failIfHalted();
         if (!core.isDistrusted()) { // or the reads wait until the fault is reported, and then fail
-            requests.runReads(applyTracker.submittedIndex());
+            reads.run(applyTracker.submittedIndex());
         }
         updateView();
         publisher.runsOnWitness(core.runsOnWitness()); // a write can be the first to need it
         if (meter != null) {
-            meter.drained(requests.lastAppendedIndex(), core.commitIndex(), now);
+            meter.drained(proposals.lastAppendedIndex(), core.commitIndex(), now);
         }
         if (driver.isTickDue()) {
             housekeeping.publish(now);
         }
-        arm(requests.updateBackpressure(now));
+        arm(Math.min(proposals.endDrain(reads.hasReads(), now), reads.endDrain(now)));
         armDeferral(now);
         writes.updateAwaitsDisk(messages.isThrottling() || memory.awaitsDisk());
     }
@@ -328,11 +332,16 @@ public final class Replica implements GroupTurn.Owner {
 
     private void offerRequests(long now) {
         duties.runSchedule(now);
-        requests.expire(now);
+        proposals.expire(now);
+        reads.expire(now);
+        if (pause.nextOfferNanos(now) > now) {
+            return;
+        }
         try {
-            requests.offer(now);
+            proposals.offer(now);
+            reads.offer(now);
         } catch (Throwable e) {
-            requests.offerFailed();
+            proposals.offerFailed();
             driver.haltOnBug(e);
         }
     }
@@ -351,7 +360,7 @@ public final class Replica implements GroupTurn.Owner {
     }
 
     private void updateView() {
-        context.view().update(core, requests.unfinishedProposals());
+        context.view().update(core, proposals.unfinishedProposals());
     }
 
     private void arm(long requestDeadlineNanos) {
@@ -389,8 +398,12 @@ public final class Replica implements GroupTurn.Owner {
         return context;
     }
 
-    ReplicaRequests requests() {
-        return requests;
+    ReplicaProposals proposals() {
+        return proposals;
+    }
+
+    ReplicaReads reads() {
+        return reads;
     }
 
     ReplicaAdmin admin() {
@@ -419,7 +432,7 @@ public final class Replica implements GroupTurn.Owner {
     boolean canMakeProgress() {
         return core.fault() == null
                 && (driver.announced().leader() != null
-                        || requests.hasProposalsInFlight()
+                        || proposals.hasProposalsInFlight()
                         || hasPendingResults());
     }
 
@@ -428,7 +441,7 @@ public final class Replica implements GroupTurn.Owner {
      * peer is still pending.
      */
     boolean hasPendingResults() {
-        return requests.hasPendingResults() || admin.hasChangeInFlight();
+        return proposals.hasPendingResults() || admin.hasChangeInFlight();
     }
 
     /** Returns whether a leadership transfer or an election is in progress. */
@@ -500,7 +513,7 @@ public final class Replica implements GroupTurn.Owner {
     }
 
     void changeOptions(RaftOptions next) {
-        requests.changeOptions(next);
+        proposals.changeOptions(next);
         driver.changeOptions(next);
     }
 
@@ -521,7 +534,7 @@ public final class Replica implements GroupTurn.Owner {
         if (fault != null) {
             NotDone why = RefusalCauses.halted(fault);
             if (core.isDistrusted()) {
-                requests.failReads(why);
+                reads.failAll(why);
             }
             failWaiting(why);
         }
@@ -542,7 +555,7 @@ public final class Replica implements GroupTurn.Owner {
                                     + context.group()
                                     + " was closed on this host; nothing was done"
                                     + (cause == null ? "" : ". It had no leader: " + cause));
-            requests.failReads(why);
+            reads.failAll(why);
             failWaiting(why);
             if (leads()) { // no successor took over, so spare the followers an election timeout
                 step(new Event.Resign());
@@ -555,7 +568,7 @@ public final class Replica implements GroupTurn.Owner {
             housekeeping.publishLeadership();
         } finally {
             driver.close();
-            requests.close();
+            proposals.close();
             applier.close();
             timer.cancel();
             memory.close();
@@ -568,7 +581,8 @@ public final class Replica implements GroupTurn.Owner {
     private void failWaiting(NotDone why) {
         events.fail(why);
         admin.failCopyCounts(why);
-        requests.failWaiting(why);
+        proposals.failAll(why);
+        reads.failWaiting(why);
         snapshots.failAll(why);
         writes.releaseMemory();
         admin.failWaiting(why);

@@ -21,9 +21,10 @@ final class ReplicaEffects implements Effect.Runner {
     private final CoreDriver driver;
     private final RaftCore core;
     private final GroupContext context;
-    private final ReplicaRequests requests;
+    private final ReplicaProposals proposals;
+    private final ReplicaReads reads;
     private final ReplicaMessages messages;
-    private final ReplicaWrites writes;
+    private final ReplicaLogWrites writes;
     private final ApplyTracker applyTracker;
     private final Applier applier;
     private final EntryLoader loader;
@@ -41,9 +42,10 @@ final class ReplicaEffects implements Effect.Runner {
     ReplicaEffects(
             CoreDriver driver,
             GroupContext context,
-            ReplicaRequests requests,
+            ReplicaProposals proposals,
+            ReplicaReads reads,
             ReplicaMessages messages,
-            ReplicaWrites writes,
+            ReplicaLogWrites writes,
             ApplyTracker applyTracker,
             Applier applier,
             EntryLoader loader,
@@ -57,7 +59,8 @@ final class ReplicaEffects implements Effect.Runner {
         this.core = driver.core();
         this.driver = driver;
         this.context = context;
-        this.requests = requests;
+        this.proposals = proposals;
+        this.reads = reads;
         this.messages = messages;
         this.writes = writes;
         this.applyTracker = applyTracker;
@@ -107,12 +110,12 @@ final class ReplicaEffects implements Effect.Runner {
 
     @Override
     public void readReady(Effect.ReadReady effect) {
-        requests.readReady(effect);
+        reads.ready(effect);
     }
 
     @Override
     public void readRefused(Effect.ReadRefused effect) {
-        requests.readRefused(effect);
+        reads.refused(effect);
     }
 
     @Override
@@ -162,7 +165,7 @@ final class ReplicaEffects implements Effect.Runner {
         Role role = effect.role();
         ReplicaId leader = effect.leader();
         if (driver.announced().leads() && role != Role.LEADER) {
-            requests.leadershipLost();
+            proposals.leadershipLost();
             admin.leadershipLost();
         }
         if (meter != null) {
@@ -172,7 +175,8 @@ final class ReplicaEffects implements Effect.Runner {
         driver.tickDue(true);
         context.turn().forgetWorkingSet();
         duties.roleChanged(role == Role.LEADER, effect.term());
-        requests.leaderChanged(leader, effect.term());
+        proposals.leaderChanged(leader, effect.term());
+        reads.leaderChanged();
         publisher.roleChanged(role, effect.term(), leader);
         if (leader != null) {
             leaderKnown.run();

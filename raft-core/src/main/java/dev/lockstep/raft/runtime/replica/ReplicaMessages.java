@@ -37,7 +37,7 @@ final class ReplicaMessages {
     private final GroupContext context;
     private final CoreLoop loop;
     private final ReplicaSender sender;
-    private final ReplicaRequests requests;
+    private final ReplicaProposals proposals;
     private final ReplicaAdmin admin;
     private final EntryLoader loader;
     private final ReplicaSnapshots snapshots;
@@ -57,7 +57,7 @@ final class ReplicaMessages {
             CoreDriver driver,
             GroupContext context,
             ReplicaSender sender,
-            ReplicaRequests requests,
+            ReplicaProposals proposals,
             ReplicaAdmin admin,
             EntryLoader loader,
             ReplicaSnapshots snapshots,
@@ -71,7 +71,7 @@ final class ReplicaMessages {
         this.sender = sender;
         this.admin = admin;
         this.loader = loader;
-        this.requests = requests;
+        this.proposals = proposals;
         this.snapshots = snapshots;
         this.logTime = logTime;
         this.throttle = throttle;
@@ -113,7 +113,7 @@ final class ReplicaMessages {
 
     private void onForward(ReplicaId from, ForwardProposal forward) {
         try {
-            requests.onForward(from, forward);
+            proposals.onForward(from, forward);
         } catch (Throwable e) {
             driver.haltOnBug(e);
         }
@@ -128,8 +128,8 @@ final class ReplicaMessages {
             deliver(from, message);
             onForward(from, forward);
         } else if (message instanceof ProposalReply reply) {
-            if (requests.awaits(reply) || !admin.onReply(from, reply)) {
-                requests.onReply(from, reply);
+            if (proposals.awaits(reply) || !admin.onReply(from, reply)) {
+                proposals.onReply(from, reply);
             }
         } else if (message instanceof RequestChange request) {
             admin.onRequestChange(from, request);

@@ -30,7 +30,7 @@ final class SessionQuota {
     /** The pause before a proposal is repeated. */
     private static final long PAUSE_NANOS = 1_000_000_000;
 
-    private final ReplicaRequests requests;
+    private final ReplicaProposals proposals;
     private final GroupContext context;
     private final SessionMemory.Share share;
     private long nextCheckNanos = Long.MIN_VALUE;
@@ -41,8 +41,8 @@ final class SessionQuota {
     private long warnedBudgetBytes;
 
     private SessionQuota(
-            GroupContext context, ReplicaRequests requests, SessionMemory.Share share) {
-        this.requests = requests;
+            GroupContext context, ReplicaProposals proposals, SessionMemory.Share share) {
+        this.proposals = proposals;
         this.context = context;
         this.share = share;
     }
@@ -51,10 +51,10 @@ final class SessionQuota {
     static void install(
             CoreDriver driver,
             GroupContext context,
-            ReplicaRequests requests,
+            ReplicaProposals proposals,
             Applier applier,
             SessionMemory memory) {
-        Trigger trigger = new Trigger(context, requests, memory);
+        Trigger trigger = new Trigger(context, proposals, memory);
         applier.limitSessions(
                 trigger.share, () -> driver.post(new Event.Snapshots(new SnapshotEvent.Wanted())));
         context.view().sessionUse(trigger);
@@ -63,20 +63,20 @@ final class SessionQuota {
     /** Creates the quota's state at the first check, which a group without sessions never has. */
     private static final class Trigger implements Runnable, Supplier<QuotaUse> {
         private final GroupContext context;
-        private final ReplicaRequests requests;
+        private final ReplicaProposals proposals;
         private final SessionMemory.Share share;
         private @Nullable SessionQuota quota;
 
-        Trigger(GroupContext context, ReplicaRequests requests, SessionMemory memory) {
+        Trigger(GroupContext context, ReplicaProposals proposals, SessionMemory memory) {
             this.context = context;
-            this.requests = requests;
+            this.proposals = proposals;
             this.share = memory.newShare(this);
         }
 
         @Override
         public void run() {
             if (quota == null) {
-                quota = new SessionQuota(context, requests, share);
+                quota = new SessionQuota(context, proposals, share);
             }
             quota.check();
         }
@@ -147,6 +147,6 @@ final class SessionQuota {
                             context.group(),
                             bytes);
         }
-        requests.proposeAsLeader(EntryKind.SESSION_QUOTA, Payload.of(bytes));
+        proposals.proposeAsLeader(EntryKind.SESSION_QUOTA, Payload.of(bytes));
     }
 }

@@ -31,7 +31,8 @@ final class WorkingSet {
             namesIn(
                     """
                     Replica CoreDriver AnnouncedRole ReplicaEffects ReplicaMessages ReplicaSender
-                    ReplicaRequests ReplicaWrites ReplicaMemory ReplicaQuiescence ReplicaMeter
+                    ReplicaProposals ReplicaReads OfferPause ReplicaLogWrites ReplicaMemory
+                    ReplicaQuiescence ReplicaMeter
                     ReplicaSnapshots LeaderDuties DeadlineTimer AppendThrottle GroupAccount SyncGate
                     ApplyTracker ApplyHandoff Applier ApplyQueue EventCollector AppendedProposals
                     Proposals GroupContext GroupView LogClockSync LogClock

@@ -16,7 +16,7 @@ import java.util.List;
  * Submits a replica's log writes, and releases the messages that wait for them. Confined to the
  * core loop.
  */
-final class ReplicaWrites extends GroupCommitWriter.Lane {
+final class ReplicaLogWrites extends GroupCommitWriter.Lane {
     private final GroupId group;
     private final CoreDriver driver;
     private final ReplicaMessages messages;
@@ -28,7 +28,7 @@ final class ReplicaWrites extends GroupCommitWriter.Lane {
     /** Whether the core needs to learn of a completed sync immediately. */
     private boolean awaitsDisk = true;
 
-    ReplicaWrites(GroupId group, CoreDriver driver, ReplicaMessages messages, GroupTurn turn) {
+    ReplicaLogWrites(GroupId group, CoreDriver driver, ReplicaMessages messages, GroupTurn turn) {
         super(turn.loop());
         this.group = group;
         this.driver = driver;
