@@ -42,6 +42,20 @@ final class GroupJoiner {
                         .whenComplete((made, cause) -> onOutcome(cause, retryNanos));
     }
 
+    /** Requests the change only if the replica, once it is open, has never held an entry. */
+    void requestIfEmpty() {
+        group.lifecycle()
+                .submit(
+                        false,
+                        open -> {
+                            if (!open.core().self().isWitness() && open.core().lastIndex() == 0) {
+                                request();
+                            }
+                        },
+                        notOpened ->
+                                LOG.debug("{} does not join {}", node, group.group(), notOpened));
+    }
+
     /** After a restart the request fails, because the replica is already a member. */
     private void onOutcome(@Nullable Throwable cause, long retryNanos) {
         if (cause == null

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.runtime;
 
-import dev.lockstep.raft.core.autopilot.AutopilotRules;
 import dev.lockstep.raft.core.state.FounderSource;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.MembershipChange;
@@ -15,7 +14,6 @@ import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.loop.HostFailure;
 import dev.lockstep.raft.runtime.monitor.GroupView;
-import dev.lockstep.raft.runtime.replica.AutopilotDriver;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.runtime.replica.GroupContext;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
@@ -264,23 +262,16 @@ public final class HostGroups {
             open.put(group.key(), handle);
         }
         first.metrics().groupOpened(group);
-        attachAutopilot(handle);
+        NodeId self = store.identity().node();
+        if (options.isStandby(self)) {
+            new GroupJoiner(handle, self, MembershipChange.Action.ADD_LEARNER).requestIfEmpty();
+        }
         newGroups.opened(
                 handle, source != FounderSource.CONFIGURED || !options.sharesMembership(), source);
         opener.add(
                 new Request(
                         group, voters, source, nodes, machine, handle, assignment.snapshot, seed));
         return handle;
-    }
-
-    private void attachAutopilot(GroupHandle handle) {
-        AutopilotRules rules = options.autopilot();
-        if (rules != null) {
-            GroupJoiner standby =
-                    new GroupJoiner(
-                            handle, store.identity().node(), MembershipChange.Action.ADD_LEARNER);
-            AutopilotDriver.attach(handle, rules, capabilities::zone, standby::request);
-        }
     }
 
     /** Returns the stored replicas that are not open, sorted by group. */

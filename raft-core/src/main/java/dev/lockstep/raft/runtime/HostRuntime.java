@@ -246,7 +246,13 @@ public final class HostRuntime {
                         placement,
                         attributes,
                         new GroupOpener(
-                                new Replica.Host(store, readLoop, receiveLoop, sessions),
+                                new Replica.Host(
+                                        store,
+                                        readLoop,
+                                        receiveLoop,
+                                        sessions,
+                                        parts.options().autopilot(),
+                                        capabilities::zone),
                                 writer,
                                 logLoop,
                                 clock,

@@ -91,7 +91,9 @@ class GroupOpenerTest {
                             loop,
                             loop,
                             new SessionMemory(
-                                    () -> 1 << 20, members -> new MemberCapabilities(0, 1 << 20))),
+                                    () -> 1 << 20, members -> new MemberCapabilities(0, 1 << 20)),
+                            null,
+                            node -> null),
                     writer,
                     loop,
                     clock,

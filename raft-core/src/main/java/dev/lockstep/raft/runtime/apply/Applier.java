@@ -22,6 +22,7 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -147,9 +148,18 @@ public final class Applier {
         state = new AppliedState(share);
     }
 
+    public SessionMemory.Share sessionMemory() {
+        return Objects.requireNonNull(sessionMemory);
+    }
+
     /** Sets what runs the state machine's hasher. Called before the first entry. */
     public void hashWith(StateHashing hashing) {
         this.hashing = hashing;
+    }
+
+    /** Returns what runs the state machine's hasher, or null if it has none. */
+    public @Nullable StateHashing hashing() {
+        return hashing;
     }
 
     // ---- applying a batch ----
@@ -450,7 +460,7 @@ public final class Applier {
     }
 
     /** Tells {@code then}, on the apply thread, whether the sessions need an expiry entry. */
-    void checkIdleSessions(long entryMillis, long idleMillis, Consumer<Boolean> then) {
+    public void checkIdleSessions(long entryMillis, long idleMillis, Consumer<Boolean> then) {
         afterAll(() -> then.accept(!stopped && state.needsExpiry(entryMillis, idleMillis)));
     }
 
@@ -486,7 +496,7 @@ public final class Applier {
     }
 
     /** Returns whether a session was open after the last applied batch. Thread-safe. */
-    boolean hasSessions() {
+    public boolean hasSessions() {
         return hasSessions;
     }
 

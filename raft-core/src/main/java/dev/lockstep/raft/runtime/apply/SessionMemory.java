@@ -58,9 +58,9 @@ public final class SessionMemory {
         this.members = members;
     }
 
-    /** Opens a replica's part. {@code applied} runs after each batch that leaves sessions open. */
-    public Share newShare(Runnable applied) {
-        return new Share(applied);
+    /** Opens a replica's part. */
+    public Share newShare() {
+        return new Share();
     }
 
     /** Returns the estimated heap of all groups' sessions. */
@@ -84,14 +84,17 @@ public final class SessionMemory {
 
     /** One replica's part. */
     public final class Share implements ResultMemory {
-        private final Runnable applied;
+        private volatile @Nullable Runnable afterBatch;
         private long ownRetainedBytes;
         private boolean closed;
         private volatile long ownUsedBytes;
         private volatile long quotaBytes;
 
-        private Share(Runnable applied) {
-            this.applied = applied;
+        private Share() {}
+
+        /** Sets what the apply thread runs after each batch that leaves sessions open, or null. */
+        public void afterBatch(@Nullable Runnable action) {
+            afterBatch = action;
         }
 
         @Override
@@ -124,8 +127,9 @@ public final class SessionMemory {
             if (used != ownUsedBytes || quota != quotaBytes) {
                 publish(used, quota);
             }
-            if (used != 0) {
-                applied.run();
+            Runnable action = afterBatch;
+            if (used != 0 && action != null) {
+                action.run();
             }
         }
 

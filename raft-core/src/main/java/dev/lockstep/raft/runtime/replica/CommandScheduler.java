@@ -18,13 +18,10 @@ import org.slf4j.Logger;
  * Proposes the commands that a state machine schedules, one at a time, during one term as leader.
  *
  * <p>A {@link ScheduleReader} reports the next deadline. When it has passed, this class reads the
- * schedule again behind the committed entries, and proposes what is still due. It keeps nothing
- * that the next leader would need. Confined to the core loop.
+ * schedule again behind the committed entries, and proposes what is still due.
  */
-final class CommandScheduler {
+final class CommandScheduler implements Duty {
     private static final Logger LOG = Loggers.of(CommandScheduler.class);
-
-    private static final long NEVER = Long.MAX_VALUE;
 
     /** The pause before a command is repeated. Lets subscribers keep up with large batches. */
     private static final long MIN_PAUSE_NANOS = 5_000_000;
@@ -38,9 +35,8 @@ final class CommandScheduler {
     /** Keeps a far deadline from overflowing in nanoseconds. */
     private static final long MAX_WAIT_MILLIS = TimeUnit.DAYS.toMillis(1);
 
-    private final CoreDriver driver;
+    private final Leadership leader;
     private final GroupContext context;
-    private final ReplicaProposals proposals;
     private final Applier applier;
     private final long term;
 
@@ -62,8 +58,6 @@ final class CommandScheduler {
     private long pausedUntilNanos = Long.MIN_VALUE;
 
     private long readCostNanos;
-    private long logMillis;
-    private long wakeNanos = NEVER;
 
     // The latest attempt, how often it has run or failed in a row, and when it may be repeated.
     private @Nullable ScheduledCommand<Payload> attempted;
@@ -75,69 +69,51 @@ final class CommandScheduler {
     private boolean reportedRefusal;
     private boolean reportedStuck;
 
-    CommandScheduler(
-            CoreDriver driver,
-            GroupContext context,
-            ReplicaProposals proposals,
-            Applier applier,
-            long term) {
-        this.driver = driver;
-        this.context = context;
-        this.proposals = proposals;
+    CommandScheduler(Leadership leader, Applier applier, long term) {
+        this.leader = leader;
+        this.context = leader.context();
         this.applier = applier;
         this.term = term;
+        applier.followSchedule(
+                new ScheduleReader(
+                        term, context.clock(), reading -> leader.post(() -> onReading(reading))));
     }
 
-    long term() {
-        return term;
+    @Override
+    public void stop() {
+        applier.followSchedule(null);
     }
 
-    /** Returns a reader that reports to this scheduler. */
-    ScheduleReader newReader() {
-        return new ScheduleReader(
-                term, context.clock(), reading -> context.turn().post(() -> onReading(reading)));
-    }
-
-    /** Returns when the next {@link #drain} is needed, or {@code Long.MAX_VALUE}. */
-    long deadlineNanos() {
-        return wakeNanos;
-    }
-
-    /**
-     * Starts what is due. Called in each drain, before proposals are offered.
-     *
-     * @param entryMillis the lowest timestamp that an entry of this drain can get
-     */
-    void drain(long nowNanos, long entryMillis) {
-        logMillis = entryMillis;
-        wakeNanos = NEVER;
-        if ((next == null && refreshNanos == NEVER)
-                || busy
-                || !leads()
-                || driver.core().appliedIndex() < awaitedIndex
-                || context.isClosing()) {
-            confirmed = false;
-            return;
+    @Override
+    public long run(long nowNanos) {
+        boolean isConfirmed = confirmed;
+        confirmed = false;
+        if ((next == null && refreshNanos == NEVER) || busy || context.isClosing()) {
+            return NEVER;
+        }
+        if (leader.core().appliedIndex() < awaitedIndex) {
+            return nowNanos + leader.options().heartbeatInterval().toNanos();
         }
         long dueNanos = next == null ? NEVER : dueNanos(next, nowNanos);
         long readNanos = Math.max(Math.min(dueNanos, refreshNanos), pausedUntilNanos);
-        if (confirmed && next != null && dueNanos <= nowNanos) {
+        if (isConfirmed && next != null && dueNanos <= nowNanos) {
             propose(next);
         } else if (readNanos <= nowNanos) {
             busy = true;
             applier.readSchedule();
         } else {
-            wakeNanos = readNanos;
+            return readNanos;
         }
-        confirmed = false;
+        return NEVER;
     }
 
     private boolean leads() {
-        RaftCore core = driver.core();
+        RaftCore core = leader.core();
         return core.role() == Role.LEADER && core.term() == term;
     }
 
     private long dueNanos(ScheduledCommand<Payload> command, long nowNanos) {
+        long logMillis = leader.logMillis();
         if (command.dueMillis() > logMillis) {
             long waitMillis =
                     Math.min(command.dueMillis(), logMillis + MAX_WAIT_MILLIS) - logMillis;
@@ -163,7 +139,8 @@ final class CommandScheduler {
         }
         if (reading.failure() != null) {
             // The cause may pass, as a lack of memory does, while no entry changes the state.
-            refreshNanos = Math.min(refreshNanos, driver.nowNanos() + MAX_STUCK_PAUSE_NANOS);
+            refreshNanos =
+                    Math.min(refreshNanos, context.clock().nanoTime() + MAX_STUCK_PAUSE_NANOS);
             reportFailure(reading.failure());
         }
     }
@@ -178,7 +155,7 @@ final class CommandScheduler {
         attempted = command;
         busy = true;
         Attempt attempt = new Attempt(command.dueMillis());
-        NotDone refusal = proposals.proposeScheduled(command.command(), attempt);
+        NotDone refusal = leader.proposeCommand(command.command(), attempt);
         if (refusal != null) {
             reportRefusal(refusal);
             attempt.notDone(refusal);
@@ -186,7 +163,7 @@ final class CommandScheduler {
     }
 
     private void onApplied() {
-        long now = driver.nowNanos();
+        long now = context.clock().nanoTime();
         busy = false;
         failures = 0;
         runs++;
@@ -197,9 +174,10 @@ final class CommandScheduler {
 
     private void onFailed(boolean mayBeAppended) {
         busy = false;
-        repeatNanos = driver.nowNanos() + backoffNanos(failures++, MAX_REFUSED_PAUSE_NANOS);
+        repeatNanos =
+                context.clock().nanoTime() + backoffNanos(failures++, MAX_REFUSED_PAUSE_NANOS);
         if (mayBeAppended) {
-            awaitedIndex = driver.core().lastIndex();
+            awaitedIndex = leader.core().lastIndex();
         }
     }
 
@@ -222,7 +200,7 @@ final class CommandScheduler {
          */
         @Override
         public boolean isAbandoned() {
-            return !leads() || logMillis < dueMillis;
+            return !leads() || leader.logMillis() < dueMillis;
         }
 
         @Override
@@ -241,14 +219,13 @@ final class CommandScheduler {
         }
 
         private void end(Runnable outcome) {
-            context.turn()
-                    .post(
-                            () -> {
-                                if (!ended) {
-                                    ended = true;
-                                    outcome.run();
-                                }
-                            });
+            leader.post(
+                    () -> {
+                        if (!ended) {
+                            ended = true;
+                            outcome.run();
+                        }
+                    });
         }
     }
 

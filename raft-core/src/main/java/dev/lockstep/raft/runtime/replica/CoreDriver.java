@@ -235,6 +235,11 @@ final class CoreDriver implements OptionsSource {
         return clockWallMillis;
     }
 
+    /** Returns the log time at the latest reading. It does not advance the log's clock. */
+    long logMillis() {
+        return logTime.clock().millisAt(clockNanos);
+    }
+
     void updateSlowdown(long now) {
         core.slowdown(loop.peers().delays().slowdown(core, context.view().configuration(), now));
     }

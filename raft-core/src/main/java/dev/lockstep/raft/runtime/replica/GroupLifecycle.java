@@ -152,7 +152,7 @@ public final class GroupLifecycle {
      * @param hasDeadline whether the proposal timeout limits the wait for the replica to open
      * @param otherwise receives the error if there is no replica
      */
-    void submit(boolean hasDeadline, Consumer<Replica> action, Consumer<NotDone> otherwise) {
+    public void submit(boolean hasDeadline, Consumer<Replica> action, Consumer<NotDone> otherwise) {
         submit(
                 new Request(hasDeadline) {
                     @Override

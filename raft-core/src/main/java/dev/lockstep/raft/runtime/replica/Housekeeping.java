@@ -18,9 +18,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does the work of a turn that a write never causes: log time, peer probes, the leader's periodic
- * duties and the status. It runs only after a timer or an event other than a write, which is at
- * least once per heartbeat on a leader. Confined to the core loop.
+ * Does the work of a turn that a write never causes: log time, peer probes, the leader's duties and
+ * the status. It runs only after a timer or an event other than a write, which is at least once per
+ * heartbeat on a leader. Confined to the core loop.
  */
 final class Housekeeping {
     private final CoreDriver driver;
@@ -59,9 +59,9 @@ final class Housekeeping {
 
     /** Does what may step the core. Called before the turn's effects run. */
     void tick(long now) {
-        long logMillis = followLogTime(now, driver.wallMillis());
+        followLogTime(now, driver.wallMillis());
         reportBusy(now);
-        duties.tick(now, logMillis);
+        duties.run(now);
     }
 
     /** Publishes the status. Called after the turn's effects have run. */
@@ -87,7 +87,7 @@ final class Housekeeping {
         return isEstablished;
     }
 
-    private long followLogTime(long now, long wallMillis) {
+    private void followLogTime(long now, long wallMillis) {
         long logMillis = logTime.advance(now, wallMillis);
         logTime.askLeaderIfDue(now);
         if (clockWarning == null && ClockOffsetWarning.isExcessive(logMillis - wallMillis)) {
@@ -96,7 +96,6 @@ final class Housekeeping {
         if (clockWarning != null) {
             clockWarning.measured(now, logMillis - wallMillis);
         }
-        return logMillis;
     }
 
     /** Keeps a leader whose state machine is merely slow from transferring leadership. */

@@ -1,104 +1,95 @@
 package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.core.RaftCore;
-import dev.lockstep.raft.model.EntryKind;
-import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.core.autopilot.AutopilotPolicy;
+import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.apply.Applier;
-import dev.lockstep.raft.runtime.apply.SessionExpiry;
-import dev.lockstep.raft.runtime.time.LogClockSync;
+import dev.lockstep.raft.runtime.apply.StateHashing;
+import dev.lockstep.raft.runtime.monitor.StatusPublisher;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts the entries that a leader proposes by itself: scheduled commands, session expiries and
- * state comparisons. Confined to the core loop.
+ * Runs the jobs that a replica does by itself while it leads. To add one, implement {@link Duty}
+ * and list it in {@link #start}. Confined to the core loop.
  */
-final class LeaderDuties {
-    private final CoreDriver driver;
-    private final GroupContext context;
-    private final ReplicaProposals proposals;
+public final class LeaderDuties {
+    private final Leadership leader;
     private final Applier applier;
-    private final LogClockSync logTime;
+    private final StatusPublisher publisher;
 
-    /** Null unless the state machine has a hasher. */
-    private final @Nullable ComparisonSchedule comparisons;
+    /** Null unless the autopilot is on. It outlives a term, because it remembers former members. */
+    private final @Nullable AutopilotPolicy autopilot;
 
-    /** Null until this replica has led. */
-    private @Nullable SessionExpiry sessionExpiry;
+    /** Empty unless this replica leads. */
+    private List<Duty> duties = List.of();
 
-    /** Null unless this replica leads. */
-    private @Nullable CommandScheduler scheduler;
+    /** The term in which this replica leads, or 0. */
+    private long term;
 
-    /** When the next {@link #tick} is needed. */
-    private long tickNanos = Long.MAX_VALUE;
+    private long deadlineNanos = Duty.NEVER;
 
-    LeaderDuties(
-            CoreDriver driver,
-            GroupContext context,
-            ReplicaProposals proposals,
+    public LeaderDuties(
+            Leadership leader,
             Applier applier,
-            LogClockSync logTime,
-            @Nullable ComparisonSchedule comparisons) {
-        this.driver = driver;
-        this.context = context;
-        this.proposals = proposals;
+            StatusPublisher publisher,
+            @Nullable AutopilotPolicy autopilot) {
+        this.leader = leader;
         this.applier = applier;
-        this.logTime = logTime;
-        this.comparisons = comparisons;
+        this.publisher = publisher;
+        this.autopilot = autopilot;
     }
 
-    void roleChanged(boolean leads, long term) {
-        if (leads && sessionExpiry == null) {
-            sessionExpiry = new SessionExpiry(driver, applier, this::proposeExpiry);
+    private List<Duty> start() {
+        List<Duty> all = new ArrayList<>();
+        all.add(new CommandScheduler(leader, applier, term));
+        all.add(new SessionExpiry(leader, applier));
+        all.add(new SessionQuota(leader, applier.sessionMemory()));
+        StateHashing hashing = applier.hashing();
+        if (hashing != null) {
+            all.add(new ComparisonSchedule(leader, hashing));
         }
-        if (sessionExpiry != null) {
-            sessionExpiry.leads(leads, context.clock().nanoTime());
+        if (autopilot != null) {
+            all.add(new Autopilot(leader, autopilot, publisher));
         }
-        if (!leads) {
-            scheduler = null;
-            applier.followSchedule(null);
-            tickNanos = Long.MAX_VALUE;
-        } else if (scheduler == null || scheduler.term() != term) {
-            scheduler = new CommandScheduler(driver, context, proposals, applier, term);
-            applier.followSchedule(scheduler.newReader());
-        }
+        return List.copyOf(all);
     }
 
-    private void proposeExpiry(Payload expire) {
-        context.turn().post(() -> proposals.proposeAsLeader(EntryKind.SESSION, expire));
-    }
-
-    /**
-     * Proposes a scheduled command that is due. Called in every turn, because writes set timers.
-     */
-    void runSchedule(long now) {
-        if (scheduler != null) {
-            // Only reads the clock: advancing it at a time before the newest entry makes it jump.
-            scheduler.drain(now, logTime.clock().millisAt(now));
+    /** Starts or stops the duties. {@code leadingTerm} is 0 if this replica does not lead. */
+    public void leadershipChanged(long leadingTerm) {
+        if (leadingTerm != term) {
+            duties.forEach(Duty::stop);
+            term = leadingTerm;
+            duties = term == 0 ? List.of() : start();
+            deadlineNanos = Duty.NEVER;
         }
     }
 
-    void tick(long now, long logMillis) {
-        RaftCore core = driver.core();
-        tickNanos = Long.MAX_VALUE;
-        if (driver.announced().leads() && sessionExpiry != null) {
-            sessionExpiry.drain(now, logMillis, core.appliedIndex());
-            tickNanos = sessionExpiry.deadlineNanos();
-        }
-        if (comparisons != null && core.role() == Role.LEADER) {
-            comparisons.drain(now, driver.options());
-            tickNanos = Math.min(tickNanos, comparisons.deadlineNanos());
+    /** Runs the duties, unless the core has stopped leading in this turn. */
+    public void run(long nowNanos) {
+        RaftCore core = leader.core();
+        deadlineNanos = Duty.NEVER;
+        for (int i = 0;
+                i < duties.size() && core.role() == Role.LEADER && core.term() == term;
+                i++) {
+            deadlineNanos = Math.min(deadlineNanos, duties.get(i).run(nowNanos));
         }
     }
 
     /** Returns when the replica must wake for a duty, or {@code Long.MAX_VALUE}. */
-    long deadlineNanos() {
-        return scheduler == null ? tickNanos : Math.min(tickNanos, scheduler.deadlineNanos());
+    public long deadlineNanos() {
+        return deadlineNanos;
     }
 
-    void peerConnected() {
-        if (comparisons != null) {
-            comparisons.peerConnected();
+    public void peerConnected() {
+        duties.forEach(Duty::peerConnected);
+    }
+
+    public void configurationChanged(Configuration configuration) {
+        if (autopilot != null) {
+            autopilot.configurationChanged(configuration);
         }
     }
 }

@@ -1,7 +1,10 @@
 package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.autopilot.AutopilotPolicy;
+import dev.lockstep.raft.core.autopilot.AutopilotRules;
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.Message;
@@ -41,6 +44,7 @@ import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,12 +91,16 @@ public final class Replica implements GroupTurn.Owner {
      *
      * @param readLoop reads uncached entries and outgoing snapshot chunks
      * @param receiveLoop stores incoming snapshot chunks
+     * @param autopilot null if the autopilot is off
+     * @param zones returns a node's zone, or null if it is unknown
      */
     public record Host(
             LogStore store,
             EventLoop readLoop,
             EventLoop receiveLoop,
-            SessionMemory sessionMemory) {}
+            SessionMemory sessionMemory,
+            @Nullable AutopilotRules autopilot,
+            Function<NodeId, @Nullable String> zones) {}
 
     /**
      * What a replica shares with its group's callers, which can use it before the replica opens.
@@ -195,7 +203,7 @@ public final class Replica implements GroupTurn.Owner {
                         proposalMemory,
                         sender,
                         replies);
-        SessionQuota.install(driver, context, proposals, applier, host.sessionMemory());
+        limitSessions(host.sessionMemory().newShare());
         loader = new EntryLoader(driver, memory, context, store, host.readLoop());
         messages =
                 new ReplicaMessages(
@@ -210,8 +218,21 @@ public final class Replica implements GroupTurn.Owner {
                         new AppendThrottle(core, memory),
                         meter);
         writes = new ReplicaLogWrites(group, driver, messages, turn);
-        ComparisonSchedule comparisons = compareWith(machine.stateHasher(), snapshotLoop);
-        duties = new LeaderDuties(driver, context, proposals, applier, logTime, comparisons);
+        hashWith(machine.stateHasher(), snapshotLoop);
+        AutopilotRules rules = host.autopilot();
+        AutopilotPolicy autopilot =
+                rules == null
+                        ? null
+                        : new AutopilotPolicy(
+                                core.self(), rules, options.electionTimeout(), host.zones());
+        duties =
+                new ReplicaLeadership(
+                                context,
+                                driver,
+                                proposals,
+                                admin,
+                                leader -> new LeaderDuties(leader, applier, publisher, autopilot))
+                        .duties();
         housekeeping = new Housekeeping(driver, context, sender, logTime, duties, publisher);
         effects =
                 new ReplicaEffects(
@@ -234,24 +255,26 @@ public final class Replica implements GroupTurn.Owner {
         timer = new DeadlineTimer(housekeeping::wake, turn);
     }
 
-    private @Nullable ComparisonSchedule compareWith(
-            @Nullable StateHasher hasher, GroupTasks snapshotLoop) {
-        if (hasher == null) {
-            return null;
+    private void limitSessions(SessionMemory.Share share) {
+        applier.limitSessions(
+                share, () -> driver.post(new Event.Snapshots(new SnapshotEvent.Wanted())));
+        context.view().sessionUse(share::use);
+    }
+
+    private void hashWith(@Nullable StateHasher hasher, GroupTasks snapshotLoop) {
+        if (hasher != null) {
+            applier.hashWith(
+                    new StateHashing(
+                            hasher,
+                            applier,
+                            snapshotLoop,
+                            loop.threadSafeTimer,
+                            loop.shared().hashing(),
+                            loop.shared().hashTurns(),
+                            loop.clock(),
+                            context.log(),
+                            applyTracker::hashed));
         }
-        StateHashing hashing =
-                new StateHashing(
-                        hasher,
-                        applier,
-                        snapshotLoop,
-                        loop.threadSafeTimer,
-                        loop.shared().hashing(),
-                        loop.shared().hashTurns(),
-                        loop.clock(),
-                        context.log(),
-                        applyTracker::hashed);
-        applier.hashWith(hashing);
-        return new ComparisonSchedule(core, hashing, driver::step, context.group().key());
     }
 
     // ---- the tasks of a turn ----
@@ -331,7 +354,6 @@ public final class Replica implements GroupTurn.Owner {
     }
 
     private void offerRequests(long now) {
-        duties.runSchedule(now);
         proposals.expire(now);
         reads.expire(now);
         if (pause.nextOfferNanos(now) > now) {
@@ -386,7 +408,7 @@ public final class Replica implements GroupTurn.Owner {
 
     // ---- parts, for the tasks that a turn runs ----
 
-    RaftCore core() {
+    public RaftCore core() {
         return core;
     }
 
@@ -412,10 +434,6 @@ public final class Replica implements GroupTurn.Owner {
 
     ReplicaMemory memory() {
         return memory;
-    }
-
-    StatusPublisher publisher() {
-        return publisher;
     }
 
     public ReplicaQuiescence quiescence() {
@@ -568,6 +586,7 @@ public final class Replica implements GroupTurn.Owner {
             housekeeping.publishLeadership();
         } finally {
             driver.close();
+            duties.leadershipChanged(0);
             proposals.close();
             applier.close();
             timer.cancel();

@@ -147,6 +147,7 @@ final class ReplicaEffects implements Effect.Runner {
                 new Configuration(effect.index(), effect.membership(), effect.committed());
         publisher.configurationChanged(now);
         admin.configurationChanged(now);
+        duties.configurationChanged(now);
         events.membershipChanged(now.membership().contains(core.self()));
     }
 
@@ -174,7 +175,7 @@ final class ReplicaEffects implements Effect.Runner {
         driver.announced().changed(role, effect.term(), leader);
         driver.tickDue(true);
         context.turn().forgetWorkingSet();
-        duties.roleChanged(role == Role.LEADER, effect.term());
+        duties.leadershipChanged(role == Role.LEADER ? effect.term() : 0);
         proposals.leaderChanged(leader, effect.term());
         reads.leaderChanged();
         publisher.roleChanged(role, effect.term(), leader);
@@ -189,7 +190,7 @@ final class ReplicaEffects implements Effect.Runner {
         Fault fault = effect.fault();
         driver.announced().changed(Role.HALTED, core.term(), null);
         driver.tickDue(true);
-        duties.roleChanged(false, core.term());
+        duties.leadershipChanged(0);
         if (FaultRecorder.isDurable(fault, core)) {
             context.view().roleChanged(Role.FOLLOWER, core.term(), null); // until the report
             CompletableFuture<Void> unusedReport =

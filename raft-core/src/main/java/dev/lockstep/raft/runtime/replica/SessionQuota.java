@@ -1,21 +1,14 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.core.event.Event;
-import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.model.QuotaUse;
-import dev.lockstep.raft.model.Role;
-import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.apply.SessionMemory;
 import dev.lockstep.raft.runtime.logging.Loggers;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/** Decides when the leader proposes a group's session quota. Confined to the apply thread. */
-final class SessionQuota {
+/** Decides when the leader proposes a group's session quota, as its sessions grow and shrink. */
+final class SessionQuota implements Duty {
     private static final Logger LOG = Loggers.of(SessionQuota.class);
 
     // A check is due after this time or this growth.
@@ -25,77 +18,56 @@ final class SessionQuota {
     /** Covers a restart, during which the other groups have not loaded their sessions yet. */
     private static final long RAISE_DELAY_NANOS = 10_000_000_000L;
 
-    private static final long NEVER = Long.MAX_VALUE;
-
     /** The pause before a proposal is repeated. */
     private static final long PAUSE_NANOS = 1_000_000_000;
 
-    private final ReplicaProposals proposals;
+    private final Leadership leader;
     private final GroupContext context;
     private final SessionMemory.Share share;
+
+    // Confined to the apply thread.
     private long nextCheckNanos = Long.MIN_VALUE;
     private long checkedBytes;
+
+    private boolean isCheckDue;
     private long pausedUntilNanos = Long.MIN_VALUE;
     private long raiseAtNanos = NEVER;
     private long proposedBytes;
     private long warnedBudgetBytes;
 
-    private SessionQuota(
-            GroupContext context, ReplicaProposals proposals, SessionMemory.Share share) {
-        this.proposals = proposals;
-        this.context = context;
+    SessionQuota(Leadership leader, SessionMemory.Share share) {
+        this.leader = leader;
+        this.context = leader.context();
         this.share = share;
+        share.afterBatch(this::measure);
     }
 
-    /** Bounds a new replica's session results. Called before it receives any event. */
-    static void install(
-            CoreDriver driver,
-            GroupContext context,
-            ReplicaProposals proposals,
-            Applier applier,
-            SessionMemory memory) {
-        Trigger trigger = new Trigger(context, proposals, memory);
-        applier.limitSessions(
-                trigger.share, () -> driver.post(new Event.Snapshots(new SnapshotEvent.Wanted())));
-        context.view().sessionUse(trigger);
+    @Override
+    public void stop() {
+        share.afterBatch(null);
     }
 
-    /** Creates the quota's state at the first check, which a group without sessions never has. */
-    private static final class Trigger implements Runnable, Supplier<QuotaUse> {
-        private final GroupContext context;
-        private final ReplicaProposals proposals;
-        private final SessionMemory.Share share;
-        private @Nullable SessionQuota quota;
-
-        Trigger(GroupContext context, ReplicaProposals proposals, SessionMemory memory) {
-            this.context = context;
-            this.proposals = proposals;
-            this.share = memory.newShare(this);
-        }
-
-        @Override
-        public void run() {
-            if (quota == null) {
-                quota = new SessionQuota(context, proposals, share);
-            }
-            quota.check();
-        }
-
-        @Override
-        public QuotaUse get() {
-            return share.use();
-        }
-    }
-
-    private void check() {
+    /** Runs on the apply thread. */
+    private void measure() {
         long nowNanos = context.clock().nanoTime();
         long usedBytes = share.usedBytes();
-        if (context.view().roleView().role() != Role.LEADER
-                || (nowNanos < nextCheckNanos && usedBytes < checkedBytes + CHECK_BYTES)) {
-            return;
+        if (nowNanos >= nextCheckNanos || usedBytes >= checkedBytes + CHECK_BYTES) {
+            nextCheckNanos = nowNanos + CHECK_NANOS;
+            checkedBytes = usedBytes;
+            leader.post(() -> isCheckDue = true);
         }
-        nextCheckNanos = nowNanos + CHECK_NANOS;
-        checkedBytes = usedBytes;
+    }
+
+    @Override
+    public long run(long nowNanos) {
+        if (isCheckDue) {
+            isCheckDue = false;
+            check(nowNanos);
+        }
+        return NEVER;
+    }
+
+    private void check(long nowNanos) {
         long current = share.use().quotaBytes();
         MemberCapabilities members = share.members(context.view().configuration());
         long wanted = share.wantedQuotaBytes(members);
@@ -112,7 +84,16 @@ final class SessionQuota {
         if (!raises) {
             warnOfSmallestMember(members, wanted);
         }
-        context.turn().post(() -> propose(wanted, current == 0));
+        if (current == 0) {
+            context.log()
+                    .info(
+                            LOG,
+                            "Limiting the session results of group {} to {} bytes. Its members cannot "
+                                    + "return to a version without quotas while the limit is in force or in their logs",
+                            context.group(),
+                            wanted);
+        }
+        leader.propose(EntryKind.SESSION_QUOTA, Payload.of(wanted));
     }
 
     /** Warns once per budget, because the quota also falls when other groups hold more. */
@@ -131,22 +112,5 @@ final class SessionQuota {
                         members.memoryBytes(),
                         context.group(),
                         quotaBytes);
-    }
-
-    /** Runs on the core loop. */
-    private void propose(long bytes, boolean isFirst) {
-        if (context.view().roleView().role() != Role.LEADER) {
-            return;
-        }
-        if (isFirst) {
-            context.log()
-                    .info(
-                            LOG,
-                            "Limiting the session results of group {} to {} bytes. Its members cannot "
-                                    + "return to a version without quotas while the limit is in force or in their logs",
-                            context.group(),
-                            bytes);
-        }
-        proposals.proposeAsLeader(EntryKind.SESSION_QUOTA, Payload.of(bytes));
     }
 }

@@ -55,8 +55,7 @@ final class WorkingSet {
                     ProposalGate ProposalAppender ProposalMemory ProposalValidator ProposalQueue
                     ProposalList ProposalOrder ProposalStream Forwarder ForwardedProposals
                     HeldForwards AppendedStreams Position ApplyWindow ApplyLoad CostEstimate ResultSize
-                    AdmissionControl DrainRate PendingBytes CommandScheduler
-                    DeferralTimer SessionExpiry
+                    AdmissionControl DrainRate PendingBytes DeferralTimer
                     """);
 
     private static final int REFERENCES_PER_CACHE_LINE = 16;

@@ -19,7 +19,7 @@ class SessionMemoryTest {
     private final SessionMemory memory = new SessionMemory(() -> 8 * MIB, members -> MEMBERS);
 
     private Share group(long usedBytes) {
-        Share share = memory.newShare(() -> {});
+        Share share = memory.newShare();
         share.update(usedBytes, 0);
         return share;
     }

@@ -2,33 +2,26 @@ package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.autopilot.AutopilotPolicy;
-import dev.lockstep.raft.core.autopilot.AutopilotRules;
 import dev.lockstep.raft.core.autopilot.MemberSample;
 import dev.lockstep.raft.model.Configuration;
-import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.MembershipChange;
-import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerProgress;
 import dev.lockstep.raft.model.ReplicaId;
-import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.StatusPublisher;
-import dev.lockstep.raft.spi.EventLoop;
-import dev.lockstep.raft.spi.RaftListener;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
  * Samples a leader's members once per election timeout, and requests the changes that {@link
  * AutopilotPolicy} chooses. Sampling sends no message and wakes no quiescent group: a connection
- * stands in for the responses of a member that agreed to quiesce. Confined to the core loop.
+ * stands in for the responses of a member that agreed to quiesce.
  */
-public final class AutopilotDriver implements RaftListener {
-    private static final Logger LOG = Loggers.of(AutopilotDriver.class);
+final class Autopilot implements Duty {
+    private static final Logger LOG = Loggers.of(Autopilot.class);
 
     /** A non-member announces itself once per interval, and some announcements may be lost. */
     private static final int ANNOUNCEMENT_INTERVALS = 3;
@@ -44,119 +37,67 @@ public final class AutopilotDriver implements RaftListener {
      */
     private static final int PAUSE_INTERVALS = 2;
 
-    private final CoreDriver driver;
+    private final Leadership leader;
     private final StatusPublisher publisher;
     private final RaftCore core;
-    private final GroupHandle handle;
+    private final GroupContext context;
     private final AutopilotPolicy policy;
     private long intervalNanos;
-    private EventLoop.Cancellation timer = () -> {};
+
+    /** The end of the current interval. The first starts once the leader is established. */
+    private long endNanos = NEVER;
+
     private long sampledNanos;
     private long sampledCommit;
     private List<ReplicaId> sampledQuiescent = List.of();
     private List<PeerProgress> sampledStalled = List.of();
 
-    private AutopilotDriver(
-            CoreDriver driver,
-            GroupHandle handle,
-            StatusPublisher publisher,
-            AutopilotRules rules,
-            Function<NodeId, @Nullable String> zones) {
-        this.driver = driver;
+    Autopilot(Leadership leader, AutopilotPolicy policy, StatusPublisher publisher) {
+        this.leader = leader;
+        this.context = leader.context();
+        this.core = leader.core();
+        this.policy = policy;
         this.publisher = publisher;
-        core = driver.core();
-        this.handle = handle;
-        policy = new AutopilotPolicy(core.self(), rules, driver.options().electionTimeout(), zones);
-        intervalNanos = driver.options().electionTimeout().toNanos();
     }
 
-    /**
-     * Runs the autopilot for a group from when it is open until it stops. Thread-safe.
-     *
-     * @param zones returns a node's zone, or null if it is unknown
-     * @param joinAsLearner run if the replica is a listed standby that has never held an entry
-     */
-    public static void attach(
-            GroupHandle group,
-            AutopilotRules rules,
-            Function<NodeId, @Nullable String> zones,
-            Runnable joinAsLearner) {
-        group.lifecycle()
-                .submit(
-                        false,
-                        open -> {
-                            new AutopilotDriver(
-                                            open.driver(), group, open.publisher(), rules, zones)
-                                    .listen();
-                            ReplicaId self = open.core().self();
-                            if (rules.standbys().contains(self.node())
-                                    && !self.isWitness()
-                                    && open.core().lastIndex() == 0) {
-                                joinAsLearner.run();
-                            }
-                        },
-                        notOpened -> LOG.debug("No autopilot for {}", group.group(), notOpened));
-    }
-
-    private void listen() {
-        Configuration known = handle.view().configuration();
-        if (known != null) {
-            policy.configurationChanged(known);
+    @Override
+    public long run(long now) {
+        Configuration configuration = context.view().configuration();
+        if (configuration == null || core.termAt(core.appliedIndex()) != core.term()) {
+            return NEVER;
         }
-        GroupLifecycle lifecycle = handle.lifecycle();
-        lifecycle.listeners().add(this);
-        CompletableFuture<?> unused =
-                lifecycle
-                        .stopped()
-                        .whenComplete((done, cause) -> lifecycle.listeners().remove(this));
+        if (endNanos == NEVER) {
+            startInterval(now);
+        } else if (now >= endNanos) {
+            endInterval(configuration, now);
+        }
+        return endNanos;
     }
 
     @Override
-    public void configurationChanged(GroupId group, Configuration configuration) {
-        policy.configurationChanged(configuration);
-    }
-
-    @Override
-    public void leadershipTaken(GroupId group, long term) {
-        sampledQuiescent = List.of();
-        sampledStalled = List.of();
-        startInterval(term, handle.context().clock().nanoTime());
-    }
-
-    @Override
-    public void leadershipLost(GroupId group, long term) {
-        timer.cancel();
+    public void stop() {
         policy.leadershipLost();
     }
 
     /** Intervals end at multiples of their length, so that all groups wake the loop together. */
-    private void startInterval(long term, long now) {
-        if (intervalNanos != driver.options().electionTimeout().toNanos()) {
-            intervalNanos = driver.options().electionTimeout().toNanos();
-            policy.changeInterval(driver.options().electionTimeout());
+    private void startInterval(long now) {
+        if (intervalNanos != leader.options().electionTimeout().toNanos()) {
+            intervalNanos = leader.options().electionTimeout().toNanos();
+            policy.changeInterval(leader.options().electionTimeout());
         }
         sampledNanos = now;
         sampledCommit = core.commitIndex();
-        long end = (Math.floorDiv(now + intervalNanos / 2, intervalNanos) + 1) * intervalNanos;
-        timer = handle.context().coreLoop().at(end, () -> endInterval(term));
+        endNanos = (Math.floorDiv(now + intervalNanos / 2, intervalNanos) + 1) * intervalNanos;
     }
 
-    private void endInterval(long term) {
-        Configuration configuration = handle.view().configuration();
-        if (driver.isStopped()
-                || core.role() != Role.LEADER
-                || core.term() != term
-                || configuration == null) {
-            return;
-        }
-        long now = handle.context().clock().nanoTime();
+    private void endInterval(Configuration configuration, long now) {
         List<PeerProgress> peers = core.peers(now);
         List<MemberSample> samples = peers.stream().map(peer -> sample(peer, now)).toList();
         boolean paused = now - sampledNanos > PAUSE_INTERVALS * intervalNanos;
         sampledQuiescent =
                 peers.stream().map(PeerProgress::replica).filter(this::isQuiescent).toList();
         sampledStalled = peers.stream().filter(this::isStalled).toList();
-        startInterval(term, now);
+        startInterval(now);
         policy.observe(configuration.membership(), samples, paused, publisher::reachabilityChanged);
         MembershipChange change = core.isTransferring() ? null : policy.nextChange(configuration);
         if (change != null) {
@@ -166,7 +107,7 @@ public final class AutopilotDriver implements RaftListener {
 
     private MemberSample sample(PeerProgress peer, long now) {
         ReplicaId member = peer.replica();
-        PeerConnections hosts = handle.context().coreLoop().peers();
+        PeerConnections hosts = context.coreLoop().peers();
         boolean connected = hosts.states().getOrDefault(member.node(), true);
         boolean reconnected = hosts.hasConnectedSince(member.node(), sampledNanos);
         boolean quiescent = isQuiescent(member) || sampledQuiescent.contains(member);
@@ -175,7 +116,7 @@ public final class AutopilotDriver implements RaftListener {
                         || (quiescent && (connected || reconnected));
         boolean current =
                 peer.match() >= sampledCommit
-                        && peer.stalledMillis() < driver.options().electionTimeout().toMillis();
+                        && peer.stalledMillis() < leader.options().electionTimeout().toMillis();
         return new MemberSample(
                 member,
                 responded,
@@ -199,7 +140,7 @@ public final class AutopilotDriver implements RaftListener {
     private boolean isStalled(PeerProgress peer) {
         return peer.lagEntries() > 0
                 && peer.stalledMillis()
-                        >= HUNG_INTERVALS * driver.options().electionTimeout().toMillis();
+                        >= HUNG_INTERVALS * leader.options().electionTimeout().toMillis();
     }
 
     private boolean isQuiescent(ReplicaId member) {
@@ -207,31 +148,22 @@ public final class AutopilotDriver implements RaftListener {
     }
 
     private void request(MembershipChange change, long untilNanos) {
-        handle.context()
-                .log()
-                .warn(LOG, "{}: autopilot requests {}", handle.group(), change.steps());
+        context.log().warn(LOG, "{}: autopilot requests {}", context.group(), change.steps());
         Waiter<Configuration> waiter = new Waiter<>(Runnable::run);
         CompletableFuture<?> unused =
                 waiter.future().whenComplete((made, cause) -> logOutcome(change, cause));
-        handle.lifecycle()
-                .submit(
-                        false,
-                        open -> open.admin().change(change, untilNanos, waiter),
-                        waiter::fail);
+        leader.changeMembers(change, untilNanos, waiter);
     }
 
     private void logOutcome(MembershipChange change, @Nullable Throwable cause) {
         if (cause == null) {
-            handle.context()
-                    .log()
-                    .info(LOG, "{}: autopilot completed {}", handle.group(), change.steps());
+            context.log().info(LOG, "{}: autopilot completed {}", context.group(), change.steps());
         } else {
-            handle.context()
-                    .log()
+            context.log()
                     .warn(
                             LOG,
                             "{}: autopilot could not confirm {} and retries if it is still needed: {}",
-                            handle.group(),
+                            context.group(),
                             change.steps(),
                             cause.getMessage());
         }

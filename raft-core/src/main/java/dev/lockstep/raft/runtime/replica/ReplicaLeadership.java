@@ -1,0 +1,91 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.runtime.admin.Waiter;
+import dev.lockstep.raft.runtime.request.Completion;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Connects a leader's duties to the parts of its replica. */
+final class ReplicaLeadership implements Leadership {
+    private final GroupContext context;
+    private final CoreDriver driver;
+    private final ReplicaProposals proposals;
+    private final ReplicaAdmin admin;
+    private final LeaderDuties duties;
+
+    ReplicaLeadership(
+            GroupContext context,
+            CoreDriver driver,
+            ReplicaProposals proposals,
+            ReplicaAdmin admin,
+            Function<Leadership, LeaderDuties> duties) {
+        this.context = context;
+        this.driver = driver;
+        this.proposals = proposals;
+        this.admin = admin;
+        this.duties = duties.apply(this);
+    }
+
+    LeaderDuties duties() {
+        return duties;
+    }
+
+    @Override
+    public GroupContext context() {
+        return context;
+    }
+
+    @Override
+    public RaftOptions options() {
+        return driver.options();
+    }
+
+    @Override
+    public RaftCore core() {
+        return driver.core();
+    }
+
+    @Override
+    public long logMillis() {
+        return driver.logMillis();
+    }
+
+    @Override
+    public void post(Runnable task) {
+        context.turn()
+                .post(
+                        () -> {
+                            task.run();
+                            duties.run(driver.nowNanos());
+                        });
+    }
+
+    @Override
+    public void step(Event event) {
+        driver.step(event);
+    }
+
+    @Override
+    public void propose(EntryKind kind, Payload payload) {
+        proposals.proposeAsLeader(kind, payload);
+    }
+
+    @Override
+    public @Nullable NotDone proposeCommand(Payload command, Completion completion) {
+        return proposals.proposeScheduled(command, completion);
+    }
+
+    @Override
+    public void changeMembers(
+            MembershipChange change, long untilNanos, Waiter<Configuration> waiter) {
+        admin.change(change, untilNanos, waiter);
+    }
+}
