@@ -1,7 +1,7 @@
 package dev.lockstep.raft.node;
 
 import dev.lockstep.raft.model.RaftOptions;
-import dev.lockstep.raft.runtime.OptionChanger;
+import dev.lockstep.raft.runtime.opening.OptionChanger;
 import dev.lockstep.raft.runtime.options.GroupKey;
 import dev.lockstep.raft.runtime.options.Overrides;
 import java.util.Collections;

@@ -6,7 +6,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RecentError;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.HostInspector;
-import dev.lockstep.raft.runtime.replica.GroupHandle;
+import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.MemoryBudget;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.node;
 
 import dev.lockstep.raft.model.QuotaUse;
-import dev.lockstep.raft.runtime.replica.GroupHandle;
+import dev.lockstep.raft.runtime.group.GroupHandle;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -6,7 +6,7 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.model.Stamped;
-import dev.lockstep.raft.runtime.replica.GroupHandle;
+import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.session.SessionChanges;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

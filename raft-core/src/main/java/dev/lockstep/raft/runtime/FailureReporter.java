@@ -2,11 +2,12 @@ package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.loop.HostFailure;
 import dev.lockstep.raft.runtime.loop.Throwables;
-import dev.lockstep.raft.runtime.replica.GroupHandle;
+import dev.lockstep.raft.runtime.opening.HostGroups;
 import dev.lockstep.raft.spi.RaftListener;
 import java.util.List;
 import java.util.Objects;

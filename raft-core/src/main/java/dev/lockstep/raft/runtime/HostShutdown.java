@@ -2,13 +2,13 @@ package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Threads;
 import dev.lockstep.raft.runtime.loop.Throwables;
-import dev.lockstep.raft.runtime.replica.CoreLoop;
-import dev.lockstep.raft.runtime.replica.GroupHandle;
+import dev.lockstep.raft.runtime.turn.CoreLoop;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.Workers;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.runtime.apply.CaptureTurns;
 import dev.lockstep.raft.runtime.apply.SessionMemory;
-import dev.lockstep.raft.runtime.replica.GroupHandle;
+import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.ResourceUse;
 import dev.lockstep.raft.spi.StoredReplica;

@@ -12,8 +12,10 @@ import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
+import dev.lockstep.raft.runtime.proposal.Proposal;
+import dev.lockstep.raft.runtime.queue.ApplyLoad;
+import dev.lockstep.raft.runtime.queue.ApplyQueue;
 import dev.lockstep.raft.runtime.request.PendingRead;
-import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.request.ResultReceiver;
 import dev.lockstep.raft.runtime.subscription.EventCollector;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
@@ -214,7 +216,7 @@ public final class Applier {
         }
 
         @Override
-        boolean hasMoreSteps() {
+        protected boolean hasMoreSteps() {
             return paused;
         }
 

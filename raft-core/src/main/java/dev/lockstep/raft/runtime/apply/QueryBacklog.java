@@ -1,6 +1,8 @@
 package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.model.Overloaded;
+import dev.lockstep.raft.runtime.queue.ApplyLoad;
+import dev.lockstep.raft.runtime.queue.CostEstimate;
 import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.spi.Clock;
 import java.time.Duration;

@@ -4,6 +4,8 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
+import dev.lockstep.raft.runtime.queue.ApplyQueue;
+import dev.lockstep.raft.runtime.queue.ResultSize;
 import dev.lockstep.raft.runtime.request.LeaseCheck;
 import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.spi.Clock;
@@ -79,7 +81,7 @@ final class QueryRunner {
         }
 
         @Override
-        boolean hasMoreSteps() {
+        protected boolean hasMoreSteps() {
             return !reads.isEmpty();
         }
     }

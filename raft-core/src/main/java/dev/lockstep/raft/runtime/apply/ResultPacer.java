@@ -1,5 +1,7 @@
 package dev.lockstep.raft.runtime.apply;
 
+import dev.lockstep.raft.runtime.proposal.ProposalGate;
+import dev.lockstep.raft.runtime.queue.ApplyQueue;
 import dev.lockstep.raft.runtime.request.ResultReceiver;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.ResultAccount;

@@ -7,10 +7,14 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.apply.Applier;
-import dev.lockstep.raft.runtime.apply.ApplyQueue;
 import dev.lockstep.raft.runtime.monitor.GroupView;
-import dev.lockstep.raft.runtime.request.AppendedProposals;
-import dev.lockstep.raft.runtime.request.Proposal;
+import dev.lockstep.raft.runtime.proposal.AppendedProposals;
+import dev.lockstep.raft.runtime.proposal.Proposal;
+import dev.lockstep.raft.runtime.queue.ApplyQueue;
+import dev.lockstep.raft.runtime.turn.CoreDriver;
+import dev.lockstep.raft.runtime.turn.CoreLoop;
+import dev.lockstep.raft.runtime.turn.GroupContext;
+import dev.lockstep.raft.runtime.turn.GroupTurn;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +48,7 @@ final class ApplyTracker implements Applier.Listener {
         }
 
         @Override
-        boolean isAwaited() {
+        protected boolean isAwaited() {
             return awaited;
         }
 

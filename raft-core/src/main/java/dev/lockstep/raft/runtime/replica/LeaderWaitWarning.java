@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.turn.GroupContext;
 import java.time.Duration;
 import org.slf4j.Logger;
 

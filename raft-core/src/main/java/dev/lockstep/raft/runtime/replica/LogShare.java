@@ -4,6 +4,8 @@ import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.turn.CoreDriver;
+import dev.lockstep.raft.runtime.turn.GroupContext;
 import dev.lockstep.raft.spi.FairShare;
 import dev.lockstep.raft.spi.LogStore;
 import org.jspecify.annotations.Nullable;

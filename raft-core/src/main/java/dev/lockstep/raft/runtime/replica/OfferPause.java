@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
+import dev.lockstep.raft.runtime.turn.CoreDriver;
 import dev.lockstep.raft.spi.Clock;
 
 /**

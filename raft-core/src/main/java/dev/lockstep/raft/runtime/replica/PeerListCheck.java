@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.turn.GroupContext;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;

@@ -21,21 +21,33 @@ import dev.lockstep.raft.model.SnapshotTransfer;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.apply.DurableMachineState;
-import dev.lockstep.raft.runtime.apply.ProposalMemory;
-import dev.lockstep.raft.runtime.apply.ProposalValidator;
 import dev.lockstep.raft.runtime.apply.ResultPacer;
 import dev.lockstep.raft.runtime.apply.SessionMemory;
 import dev.lockstep.raft.runtime.apply.StateHashing;
+import dev.lockstep.raft.runtime.duty.LeaderDuties;
 import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.monitor.ReplicaMeter;
 import dev.lockstep.raft.runtime.monitor.StatusPublisher;
-import dev.lockstep.raft.runtime.request.AppendedProposals;
-import dev.lockstep.raft.runtime.request.Proposals;
+import dev.lockstep.raft.runtime.proposal.AdmissionControl;
+import dev.lockstep.raft.runtime.proposal.AppendedProposals;
+import dev.lockstep.raft.runtime.proposal.ProposalMemory;
+import dev.lockstep.raft.runtime.proposal.ProposalValidator;
+import dev.lockstep.raft.runtime.proposal.Proposals;
 import dev.lockstep.raft.runtime.request.RefusalCauses;
 import dev.lockstep.raft.runtime.snapshot.BackupRequest;
 import dev.lockstep.raft.runtime.snapshot.ReplicaSnapshots;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.runtime.time.LogClockSync;
+import dev.lockstep.raft.runtime.turn.CoreDriver;
+import dev.lockstep.raft.runtime.turn.CoreLoop;
+import dev.lockstep.raft.runtime.turn.DeadlineTimer;
+import dev.lockstep.raft.runtime.turn.DeferralTimer;
+import dev.lockstep.raft.runtime.turn.GroupContext;
+import dev.lockstep.raft.runtime.turn.GroupTurn;
+import dev.lockstep.raft.runtime.turn.ReplicaQuiescence;
+import dev.lockstep.raft.runtime.turn.ReplicaSender;
+import dev.lockstep.raft.runtime.turn.ReplySender;
+import dev.lockstep.raft.runtime.turn.WorkingSet;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.LogStore;
@@ -420,19 +432,19 @@ public final class Replica implements GroupTurn.Owner {
         return context;
     }
 
-    ReplicaProposals proposals() {
+    public ReplicaProposals proposals() {
         return proposals;
     }
 
-    ReplicaReads reads() {
+    public ReplicaReads reads() {
         return reads;
     }
 
-    ReplicaAdmin admin() {
+    public ReplicaAdmin admin() {
         return admin;
     }
 
-    ReplicaMemory memory() {
+    public ReplicaMemory memory() {
         return memory;
     }
 
@@ -442,12 +454,12 @@ public final class Replica implements GroupTurn.Owner {
 
     // ---- status ----
 
-    boolean leads() {
+    public boolean leads() {
         return driver.announced().leads();
     }
 
     /** Returns whether pending requests can still complete other than by timing out. */
-    boolean canMakeProgress() {
+    public boolean canMakeProgress() {
         return core.fault() == null
                 && (driver.announced().leader() != null
                         || proposals.hasProposalsInFlight()
@@ -458,18 +470,18 @@ public final class Replica implements GroupTurn.Owner {
      * Returns whether a held or appended proposal, a membership change or a reply to a connected
      * peer is still pending.
      */
-    boolean hasPendingResults() {
+    public boolean hasPendingResults() {
         return proposals.hasPendingResults() || admin.hasChangeInFlight();
     }
 
     /** Returns whether a leadership transfer or an election is in progress. */
-    boolean awaitsSuccessor() {
+    public boolean awaitsSuccessor() {
         return core.isTransferring()
                 || (driver.announced().leader() == null && core.fault() == null);
     }
 
     /** Returns the peers' progress, and updates the view to match. */
-    List<PeerProgress> peers() {
+    public List<PeerProgress> peers() {
         updateView();
         return core.peers(loop.clock().nanoTime());
     }
@@ -489,7 +501,7 @@ public final class Replica implements GroupTurn.Owner {
     }
 
     /** Returns whether the state machine has been given entries that no snapshot covers. */
-    boolean hasStateToSnapshot() {
+    public boolean hasStateToSnapshot() {
         return !core.self().isWitness() && core.snapshotIndex() < applyTracker.submittedIndex();
     }
 
@@ -497,20 +509,20 @@ public final class Replica implements GroupTurn.Owner {
      * Requests a snapshot of everything applied so far, including batches not yet reported to the
      * core.
      */
-    void snapshot(Waiter<Long> waiter) {
+    public void snapshot(Waiter<Long> waiter) {
         snapshots.request(Math.max(applyTracker.submittedIndex(), core.appliedIndex()), waiter);
     }
 
-    LogStore store() {
+    public LogStore store() {
         return store;
     }
 
-    void backup(BackupRequest<?> request) {
+    public void backup(BackupRequest<?> request) {
         snapshots.backup(request);
     }
 
     /** Returns the snapshots that this replica is sending or receiving. */
-    List<SnapshotTransfer> snapshotTransfers(List<PeerProgress> peers) {
+    public List<SnapshotTransfer> snapshotTransfers(List<PeerProgress> peers) {
         return snapshotOwner.transfers(peers);
     }
 
@@ -530,7 +542,7 @@ public final class Replica implements GroupTurn.Owner {
         step(connected ? new Event.Connected(peer) : new Event.Disconnected(peer));
     }
 
-    void changeOptions(RaftOptions next) {
+    public void changeOptions(RaftOptions next) {
         proposals.changeOptions(next);
         driver.changeOptions(next);
     }
@@ -559,7 +571,7 @@ public final class Replica implements GroupTurn.Owner {
     }
 
     /** Fails pending requests and detaches the replica, even if an exception occurs. */
-    void close() {
+    public void close() {
         try {
             if (core.fault() != null) { // it may have halted in this turn, and must record why
                 effects.run(driver.nowNanos());
@@ -608,12 +620,12 @@ public final class Replica implements GroupTurn.Owner {
     }
 
     /** Stops the state machine's work, because the host has failed. Thread-safe. */
-    void abort() {
+    public void abort() {
         applier.abort();
     }
 
     /** Aborts, and tells the listeners that leadership has ended. */
-    void announceAbort() {
+    public void announceAbort() {
         abort();
         publisher.updateLeadership(0);
     }

@@ -25,6 +25,11 @@ import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
 import dev.lockstep.raft.runtime.request.RefusalCauses;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyFields;
+import dev.lockstep.raft.runtime.turn.AnnouncedRole;
+import dev.lockstep.raft.runtime.turn.CoreDriver;
+import dev.lockstep.raft.runtime.turn.GroupContext;
+import dev.lockstep.raft.runtime.turn.ReplicaSender;
+import dev.lockstep.raft.runtime.turn.ReplySender;
 import dev.lockstep.raft.spi.EventLoop;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * Handles one replica's administrative requests, from this host and from peers: membership changes,
  * leadership transfers and copy counts. Confined to the core loop.
  */
-final class ReplicaAdmin implements AdminCoordinator.Owner {
+public final class ReplicaAdmin implements AdminCoordinator.Owner {
     private final CoreDriver driver;
     private final AnnouncedRole announced;
     private final ReplicaSender sender;
@@ -87,17 +92,17 @@ final class ReplicaAdmin implements AdminCoordinator.Owner {
         coordinator.awaitLeader(waiter);
     }
 
-    void awaitVoter(NodeId node, Waiter<Configuration> waiter) {
+    public void awaitVoter(NodeId node, Waiter<Configuration> waiter) {
         coordinator.awaitVoter(node, waiter);
         context.turn().schedule(); // fails the waiter if the replica has halted
     }
 
     /** Returns the possible targets for leader balancing. */
-    List<NodeId> transferTargets() {
+    public List<NodeId> transferTargets() {
         return core.transferTargets();
     }
 
-    void transfer(@Nullable NodeId target, long untilNanos, Waiter<NodeId> waiter) {
+    public void transfer(@Nullable NodeId target, long untilNanos, Waiter<NodeId> waiter) {
         Fault fault = announced.fault();
         if (fault == null) {
             coordinator.transfer(target, untilNanos, waiter);
@@ -106,12 +111,12 @@ final class ReplicaAdmin implements AdminCoordinator.Owner {
         }
     }
 
-    void change(MembershipChange change, long untilNanos, Waiter<Configuration> waiter) {
+    public void change(MembershipChange change, long untilNanos, Waiter<Configuration> waiter) {
         coordinator.change(context.nextId(), change, untilNanos, waiter, announced.fault());
     }
 
     /** Obtains the leader's count of the other members that have persisted the index. */
-    void copies(long index, long untilNanos, Waiter<Integer> waiter) {
+    public void copies(long index, long untilNanos, Waiter<Integer> waiter) {
         if (announced.leads()) {
             waiter.succeed(countCopies(index));
             return;

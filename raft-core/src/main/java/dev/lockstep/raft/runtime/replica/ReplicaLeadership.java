@@ -9,7 +9,11 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.runtime.admin.Waiter;
+import dev.lockstep.raft.runtime.duty.LeaderDuties;
+import dev.lockstep.raft.runtime.duty.Leadership;
 import dev.lockstep.raft.runtime.request.Completion;
+import dev.lockstep.raft.runtime.turn.CoreDriver;
+import dev.lockstep.raft.runtime.turn.GroupContext;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 

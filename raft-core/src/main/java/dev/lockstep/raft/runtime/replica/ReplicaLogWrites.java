@@ -9,6 +9,9 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.WrittenLog;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.log.SyncGate;
+import dev.lockstep.raft.runtime.turn.CoreDriver;
+import dev.lockstep.raft.runtime.turn.CoreLoop;
+import dev.lockstep.raft.runtime.turn.GroupTurn;
 import dev.lockstep.raft.spi.ReplicaWrite;
 import java.util.List;
 

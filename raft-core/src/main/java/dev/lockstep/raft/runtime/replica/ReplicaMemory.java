@@ -4,6 +4,8 @@ import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
 import dev.lockstep.raft.runtime.log.GroupAccount;
+import dev.lockstep.raft.runtime.turn.CoreLoop;
+import dev.lockstep.raft.runtime.turn.GroupTurn;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Charges a replica's entries to the host's budget once per turn: those that cannot be evicted,
  * those that can, and those that the state machine has been given. Confined to the core loop.
  */
-final class ReplicaMemory extends EntryCacheLimiter.Account {
+public final class ReplicaMemory extends EntryCacheLimiter.Account {
     private final RaftCore core;
     private final CoreLoop loop;
     private final GroupTurn turn;
@@ -36,7 +38,7 @@ final class ReplicaMemory extends EntryCacheLimiter.Account {
     }
 
     /** Returns the account of the entries that cannot be evicted. */
-    GroupAccount pinned() {
+    public GroupAccount pinned() {
         return pinned;
     }
 
@@ -103,7 +105,7 @@ final class ReplicaMemory extends EntryCacheLimiter.Account {
     }
 
     /** Returns the charge for the entries that are being applied. Thread-safe. */
-    long applyingBytes() {
+    public long applyingBytes() {
         return applying.chargedBytes();
     }
 

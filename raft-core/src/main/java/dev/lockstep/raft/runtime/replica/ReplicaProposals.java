@@ -9,27 +9,32 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
-import dev.lockstep.raft.runtime.apply.ProposalGate;
-import dev.lockstep.raft.runtime.apply.ProposalMemory;
-import dev.lockstep.raft.runtime.apply.ProposalValidator;
 import dev.lockstep.raft.runtime.loop.MessageSender;
-import dev.lockstep.raft.runtime.request.AppendedProposals;
+import dev.lockstep.raft.runtime.proposal.AdmissionControl;
+import dev.lockstep.raft.runtime.proposal.AppendedProposals;
+import dev.lockstep.raft.runtime.proposal.Forwarder;
+import dev.lockstep.raft.runtime.proposal.Proposal;
+import dev.lockstep.raft.runtime.proposal.ProposalGate;
+import dev.lockstep.raft.runtime.proposal.ProposalMemory;
+import dev.lockstep.raft.runtime.proposal.ProposalValidator;
+import dev.lockstep.raft.runtime.proposal.Proposals;
+import dev.lockstep.raft.runtime.proposal.ReplyGrace;
 import dev.lockstep.raft.runtime.request.Completion;
-import dev.lockstep.raft.runtime.request.Forwarder;
-import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.request.ProposalCall;
-import dev.lockstep.raft.runtime.request.Proposals;
 import dev.lockstep.raft.runtime.request.RefusalCauses;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyFields;
-import dev.lockstep.raft.runtime.request.ReplyGrace;
+import dev.lockstep.raft.runtime.turn.AnnouncedRole;
+import dev.lockstep.raft.runtime.turn.CoreDriver;
+import dev.lockstep.raft.runtime.turn.GroupContext;
+import dev.lockstep.raft.runtime.turn.ReplySender;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Holds one replica's pending proposals, including those that peers forward, and offers and expires
  * them in each drain. Confined to the core loop.
  */
-final class ReplicaProposals {
+public final class ReplicaProposals {
 
     private final CoreDriver driver;
     private final RaftCore core;
@@ -96,7 +101,7 @@ final class ReplicaProposals {
     // ---- proposals of this host ----
 
     /** Queues a proposal for this turn's batch. */
-    void propose(Proposal proposal) {
+    public void propose(Proposal proposal) {
         hasProposals = true;
         proposals.add(proposal);
     }
@@ -291,7 +296,7 @@ final class ReplicaProposals {
     // ---- status and shutdown ----
 
     /** Returns whether another replica has forwarded a proposal to this one. */
-    boolean servesForwarders() {
+    public boolean servesForwarders() {
         return servesForwarders;
     }
 

@@ -14,6 +14,9 @@ import dev.lockstep.raft.runtime.request.LeaseCheck;
 import dev.lockstep.raft.runtime.request.PendingCall;
 import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.runtime.request.Reads;
+import dev.lockstep.raft.runtime.turn.AnnouncedRole;
+import dev.lockstep.raft.runtime.turn.CoreDriver;
+import dev.lockstep.raft.runtime.turn.GroupContext;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Holds one replica's reads and waits for a leader. It obtains their read index, queues them behind
  * the entries up to that index, and expires them. Confined to the core loop.
  */
-final class ReplicaReads {
+public final class ReplicaReads {
     /** The most read index requests that stay outstanding for one read. */
     private static final int MAX_REQUESTS_PER_READ = 8;
 
@@ -59,7 +62,7 @@ final class ReplicaReads {
         this.pause = pause;
     }
 
-    void read(PendingRead<?> read, ReadLevel level) {
+    public void read(PendingRead<?> read, ReadLevel level) {
         if (core.self().isWitness() && read.query() == null) {
             read.routed(PendingCall.Route.CORE_COMPLETION);
             Waiter<NodeId> known = new Waiter<>(context.callbacks().completionLoop());
@@ -100,7 +103,7 @@ final class ReplicaReads {
         context.turn().schedule(); // so that its deadline is scheduled
     }
 
-    void awaitLeader(Waiter<NodeId> waiter) {
+    public void awaitLeader(Waiter<NodeId> waiter) {
         ReplicaId leader = announced.leader();
         if (leader == null) {
             admin.awaitLeader(waiter);

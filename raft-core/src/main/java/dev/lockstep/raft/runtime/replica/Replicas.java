@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.turn.CoreLoop;
 import dev.lockstep.raft.spi.HostIdentity;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -47,7 +48,7 @@ public final class Replicas {
         return byKey.get(group);
     }
 
-    void add(Replica replica) {
+    public void add(Replica replica) {
         byKey.put(replica.context().group().key(), replica);
         loop.register(replica.context().group().key(), replica.context().turn());
         if (space != LogRoom.ENOUGH) {
@@ -70,7 +71,7 @@ public final class Replicas {
                         });
     }
 
-    void remove(Replica replica) {
+    public void remove(Replica replica) {
         byKey.remove(replica.context().group().key(), replica);
         loop.unregister(replica.context().group().key(), replica.context().turn());
     }

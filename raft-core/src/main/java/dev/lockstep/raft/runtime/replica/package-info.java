@@ -1,7 +1,7 @@
 /**
- * Drives the cores: the core loop, each replica's events, effects and lifecycle, admission control
- * and quiescence. A replica is confined to its core loop. The handle classes are the thread-safe
- * entry points.
+ * A replica and its parts, which turn messages and requests into events, and run the core's
+ * effects. Start with {@link dev.lockstep.raft.runtime.replica.Replica#drain}. All is confined to
+ * the group's core loop.
  */
 @NullMarked
 package dev.lockstep.raft.runtime.replica;

@@ -55,7 +55,7 @@ public final class PendingBytes {
     }
 
     /** Removes several requests, given their total weight. */
-    void remove(int requests, long bytes) {
+    public void remove(int requests, long bytes) {
         long unused = update(-requests, -bytes);
     }
 

@@ -62,7 +62,7 @@ public final class RefusalCauses {
     /**
      * Uses the longer of the leader's and this host's hints, since either may be the bottleneck.
      */
-    Overloaded overloaded(Duration leadersHint) {
+    public Overloaded overloaded(Duration leadersHint) {
         Duration own = retryHint.get();
         Duration retryAfter = own.compareTo(leadersHint) < 0 ? leadersHint : own;
         return new Overloaded(

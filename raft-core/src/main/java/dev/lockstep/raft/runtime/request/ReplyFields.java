@@ -42,12 +42,12 @@ public final class ReplyFields {
     }
 
     /** Returns whether the leader returned a command because it lacks the command's predecessor. */
-    static boolean isTooEarly(ProposalReply reply) {
+    public static boolean isTooEarly(ProposalReply reply) {
         return reply.index() > 0;
     }
 
     /** Returns the last position of the stream in the leader's log, if {@link #isTooEarly}. */
-    static long appendedPosition(ProposalReply reply) {
+    public static long appendedPosition(ProposalReply reply) {
         return reply.index() - 1;
     }
 
@@ -74,7 +74,7 @@ public final class ReplyFields {
     }
 
     /** Returns the failure, whose reason tells the requester whether to retry. */
-    static NotDone cause(ProposalReply reply) {
+    public static NotDone cause(ProposalReply reply) {
         NotDone.Reason reason = NotDone.Reason.REFUSED;
         if (reply.index() == OVERWRITTEN_CODE) {
             reason = NotDone.Reason.OVERWRITTEN;
@@ -85,14 +85,14 @@ public final class ReplyFields {
     }
 
     /** Returns whether the state machine's validator refused the command. */
-    static boolean isInvalid(ProposalReply reply) {
+    public static boolean isInvalid(ProposalReply reply) {
         return reply.index() == INVALID_CODE;
     }
 
     // ---- UNKNOWN ----
 
     /** Returns whether the command took effect, but its response is too large to send. */
-    static boolean hasTakenEffect(ProposalReply reply) {
+    public static boolean hasTakenEffect(ProposalReply reply) {
         return reply.index() > 0;
     }
 }

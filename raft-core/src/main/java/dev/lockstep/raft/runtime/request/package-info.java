@@ -1,7 +1,6 @@
 /**
- * Tracks proposals and reads from submission to completion, including forwarding, retries and
- * deadlines. Tracking is confined to the group's core loop. Futures complete on an apply thread,
- * the completion loop or the application's executor.
+ * The futures and completions of calls, and the reads in flight. Futures complete on an apply
+ * thread, the completion loop or the application's executor.
  */
 @NullMarked
 package dev.lockstep.raft.runtime.request;

@@ -13,7 +13,6 @@ import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.loop.HostFailure;
 import dev.lockstep.raft.runtime.request.DerivedCall;
 import dev.lockstep.raft.runtime.request.ProposalCall;
-import dev.lockstep.raft.runtime.request.SequenceWindow;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.ResultRelease;
 import java.util.Objects;

@@ -22,15 +22,18 @@ import dev.lockstep.raft.runtime.ManualLoop;
 import dev.lockstep.raft.runtime.Unprintable;
 import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.monitor.GroupView;
-import dev.lockstep.raft.runtime.replica.RecordingTransport;
+import dev.lockstep.raft.runtime.proposal.Proposal;
+import dev.lockstep.raft.runtime.queue.ApplyLoops;
+import dev.lockstep.raft.runtime.queue.ApplyQueue;
+import dev.lockstep.raft.runtime.queue.QueryLoops;
 import dev.lockstep.raft.runtime.request.Completion;
 import dev.lockstep.raft.runtime.request.LeaseCheck;
 import dev.lockstep.raft.runtime.request.PendingBytes;
 import dev.lockstep.raft.runtime.request.PendingRead;
-import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.subscription.DetachedGroup;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.runtime.subscription.EventMemory;
+import dev.lockstep.raft.runtime.turn.RecordingTransport;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.MemoryBudget;
@@ -75,7 +78,6 @@ class ApplierTest {
                     return nowNanos / 1_000_000;
                 }
             };
-    private final ApplyScheduler scheduler = new ApplyScheduler(loop);
     private final ApplyQueue queue = newQueue();
     private final Applier applier = applier(faults::add);
 
@@ -84,7 +86,7 @@ class ApplierTest {
     }
 
     private ApplyQueue newQueue() {
-        return new ApplyQueue(GROUP, scheduler, new QueryLoops(name -> loop, 1).share(), clock);
+        return new ApplyLoops(name -> loop, 1, new QueryLoops(name -> loop, 1), clock).queue(GROUP);
     }
 
     private Applier applier(Consumer<Fault> failed) {

@@ -22,12 +22,15 @@ import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.ManualLoop;
 import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.monitor.GroupView;
-import dev.lockstep.raft.runtime.replica.RecordingTransport;
-import dev.lockstep.raft.runtime.request.Proposal;
+import dev.lockstep.raft.runtime.proposal.Proposal;
+import dev.lockstep.raft.runtime.queue.ApplyLoops;
+import dev.lockstep.raft.runtime.queue.ApplyQueue;
+import dev.lockstep.raft.runtime.queue.QueryLoops;
 import dev.lockstep.raft.runtime.request.ProposalCall;
 import dev.lockstep.raft.runtime.subscription.DetachedGroup;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.runtime.subscription.EventMemory;
+import dev.lockstep.raft.runtime.turn.RecordingTransport;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
@@ -118,8 +121,9 @@ class DurableApplierTest {
             store.notes.tailMap(1L).forEach(results::load);
         }
         ManualLoop loop = new ManualLoop();
-        QueryLoops.Share threads = new QueryLoops(name -> loop, 1).share();
-        ApplyQueue queue = new ApplyQueue(GROUP, new ApplyScheduler(loop), threads, Clock.SYSTEM);
+        ApplyQueue queue =
+                new ApplyLoops(name -> loop, 1, new QueryLoops(name -> loop, 1), Clock.SYSTEM)
+                        .queue(GROUP);
         new Applier(
                         GROUP,
                         RecordingTransport.coreLoop().log(GROUP, new GroupView()),

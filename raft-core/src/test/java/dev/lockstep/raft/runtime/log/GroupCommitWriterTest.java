@@ -19,7 +19,7 @@ import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.model.WrittenLog;
 import dev.lockstep.raft.runtime.ManualLoop;
 import dev.lockstep.raft.runtime.monitor.FlightRecorder;
-import dev.lockstep.raft.runtime.replica.RecordingTransport;
+import dev.lockstep.raft.runtime.turn.RecordingTransport;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;

@@ -8,7 +8,6 @@ import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Founding;
-import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Membership;
@@ -17,7 +16,8 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
-import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.turn.CoreLoop;
+import dev.lockstep.raft.runtime.turn.RecordingTransport;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
@@ -67,7 +67,7 @@ class AppendThrottleTest {
     @Test
     void droppedEntriesAreRequestedOnceMemoryIsFree() {
         RaftCore core = follower();
-        var turn = new GroupTurn(loop, loop.log(GroupId.of("g"), new GroupView()));
+        var turn = RecordingTransport.turn(loop, "g");
         var throttle = new AppendThrottle(core, new ReplicaMemory(core, loop, turn));
         MemoryBudget.Account others = loop.budget().account(MemoryUse.LOG);
         others.charge(loop.budget().limitBytes());

@@ -5,6 +5,8 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.MemoryStorage;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.runtime.group.GroupHandle;
+import dev.lockstep.raft.runtime.turn.GroupContext;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
@@ -33,11 +35,11 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** Three hosts on the test's thread and in virtual time, for tests that look into replicas. */
-final class SteppedHosts implements Workers, Clock {
+public final class SteppedHosts implements Workers, Clock {
     /** Every message that was sent, including the lost ones. */
     final List<Envelope> sent = new ArrayList<>();
 
-    Predicate<Envelope> isLost = envelope -> false;
+    public Predicate<Envelope> isLost = envelope -> false;
 
     private Predicate<String> isPaused = name -> false;
     private final List<Runnable> pausedTasks = new ArrayList<>();
@@ -54,7 +56,7 @@ final class SteppedHosts implements Workers, Clock {
 
     private record Timer(long nanos, long number, Runnable task) {}
 
-    SteppedHosts(RaftOptions options, RaftListener listener) {
+    public SteppedHosts(RaftOptions options, RaftListener listener) {
         for (String node : List.of("n1", "n2", "n3")) {
             RaftHost.Builder builder =
                     RaftHost.builder()
@@ -80,7 +82,7 @@ final class SteppedHosts implements Workers, Clock {
     }
 
     /** Opens a group on all hosts, and returns the replicas with the leader first. */
-    List<Replica> open(String name, Supplier<StateMachine> machines) {
+    public List<Replica> open(String name, Supplier<StateMachine> machines) {
         List<GroupHandle> handles =
                 hosts.stream().map(host -> handleOf(host.open(name, machines.get()))).toList();
         handles.forEach(handle -> opened.put(handle.context(), handle));
@@ -93,7 +95,7 @@ final class SteppedHosts implements Workers, Clock {
     }
 
     /** Returns the entry point for calls to a replica. */
-    GroupHandle handleOf(Replica replica) {
+    public GroupHandle handleOf(Replica replica) {
         return opened.get(replica.context());
     }
 
@@ -124,12 +126,12 @@ final class SteppedHosts implements Workers, Clock {
     }
 
     /** Runs all tasks that need no time to pass. */
-    void settle() {
+    public void settle() {
         runUntil(tasks::isEmpty);
     }
 
     /** Runs tasks and timers until the condition holds, for at most a virtual minute. */
-    void runUntil(BooleanSupplier condition) {
+    public void runUntil(BooleanSupplier condition) {
         long untilNanos = nowNanos + Duration.ofMinutes(1).toNanos();
         while (!condition.getAsBoolean()) {
             if (!tasks.isEmpty()) {

@@ -5,8 +5,8 @@ import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.monitor.GroupView;
-import dev.lockstep.raft.runtime.replica.RecordingTransport;
 import dev.lockstep.raft.runtime.request.PendingCall;
+import dev.lockstep.raft.runtime.turn.RecordingTransport;
 import java.util.concurrent.Executor;
 
 /** A group without a replica, for tests of its event feed. */

@@ -52,7 +52,7 @@ class ScheduledCommandTest {
                     nodes ->
                             environment = new SimulatedEnvironment(nodes, Long.getLong("seed", 1)));
     private final Logger logger =
-            (Logger) LoggerFactory.getLogger("dev.lockstep.raft.runtime.replica.CommandScheduler");
+            (Logger) LoggerFactory.getLogger("dev.lockstep.raft.runtime.duty.CommandScheduler");
     private final ListAppender<ILoggingEvent> logged = new ListAppender<>();
     private ReplicatedGroup<Alarms> group;
 

@@ -252,7 +252,7 @@ class SessionQuotaSimulationTest {
     @Test
     void warningNamesTheMemberThatLowersTheQuota() throws IOException {
         Logger logger =
-                (Logger) LoggerFactory.getLogger("dev.lockstep.raft.runtime.replica.SessionQuota");
+                (Logger) LoggerFactory.getLogger("dev.lockstep.raft.runtime.duty.SessionQuota");
         ListAppender<ILoggingEvent> logged = new ListAppender<>();
         logged.start();
         logger.addAppender(logged);

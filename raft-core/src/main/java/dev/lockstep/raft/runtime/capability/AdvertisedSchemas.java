@@ -1,0 +1,98 @@
+package dev.lockstep.raft.runtime.capability;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.zip.DeflaterOutputStream;
+import java.util.zip.InflaterInputStream;
+
+/**
+ * The command schemas that a host advertises for its groups.
+ *
+ * <pre>
+ *   text    entry *(";" entry)
+ *   entry   schema ":" ("*" / key *("," key))
+ *   schema  the description in UTF-8, zlib and unpadded URL-safe Base64
+ *   key     a group's key, unsigned and in base 36
+ * </pre>
+ *
+ * @param listed the descriptions by group key; an empty one means that the group has no schema
+ * @param defaults the descriptions marked "*", which have too many groups to list
+ */
+record AdvertisedSchemas(Map<Long, String> listed, List<String> defaults) {
+    private static final int MAX_DESCRIPTION_BYTES = 1 << 20;
+
+    /** Reads the text, skipping entries of any other format. */
+    static AdvertisedSchemas parse(String text) {
+        Map<Long, String> listed = new TreeMap<>();
+        List<String> defaults = new ArrayList<>();
+        for (String entry : text.split(";", -1)) {
+            int colon = entry.indexOf(':');
+            try {
+                String description = decompress(entry.substring(0, Math.max(colon, 0)));
+                for (String key : entry.substring(colon + 1).split(",", -1)) {
+                    if (key.equals("*")) {
+                        defaults.add(description);
+                    } else {
+                        listed.put(Long.parseUnsignedLong(key, Character.MAX_RADIX), description);
+                    }
+                }
+            } catch (IOException | IllegalArgumentException ignored) {
+                // A later version may write it. Its groups count as having no schema.
+            }
+        }
+        return new AdvertisedSchemas(listed, defaults);
+    }
+
+    /** Returns the descriptions of which one is that of a group, or none if it has no schema. */
+    List<String> candidates(long group, Predicate<String> isRelated) {
+        String description = listed.get(group);
+        if (description == null) {
+            return defaults.stream().filter(isRelated).toList();
+        }
+        return description.isEmpty() ? List.of() : List.of(description);
+    }
+
+    /** Returns the entry of a compressed description. Without groups, it is a default. */
+    static String entry(String compressed, Collection<Long> groups) {
+        String keys =
+                groups.stream()
+                        .map(key -> Long.toUnsignedString(key, Character.MAX_RADIX))
+                        .collect(Collectors.joining(","));
+        return compressed + ":" + (keys.isEmpty() ? "*" : keys);
+    }
+
+    static String compress(String description) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (OutputStream out = new DeflaterOutputStream(bytes)) {
+            out.write(description.getBytes(UTF_8));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toByteArray());
+    }
+
+    private static String decompress(String text) throws IOException {
+        byte[] compressed = Base64.getUrlDecoder().decode(text);
+        try (InputStream in = new InflaterInputStream(new ByteArrayInputStream(compressed))) {
+            byte[] bytes = in.readNBytes(MAX_DESCRIPTION_BYTES);
+            if (in.read() >= 0) {
+                throw new IOException("the description is too long");
+            }
+            return new String(bytes, UTF_8);
+        }
+    }
+}

@@ -1,0 +1,145 @@
+package dev.lockstep.raft.runtime.capability;
+
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.proposal.HoldBack;
+import dev.lockstep.raft.spi.CommandSchema.Check;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks a group's commands against the schemas of its members that differ from the local one.
+ * While there are none, a command costs two comparisons.
+ */
+public final class MemberSchemas implements HoldBack {
+    private final long group;
+    private final LocalSchema local;
+    private final CapabilityTable table;
+    private volatile Supplier<@Nullable Configuration> members = () -> null;
+    private volatile Differences differences = new Differences(null, -1, Map.of(), List.of());
+
+    /**
+     * What follows from one configuration and one version of the table.
+     *
+     * @param differing the members by their checks, of which a command must pass one
+     * @param alike the other members that advertise the local schema
+     */
+    private record Differences(
+            @Nullable Configuration configuration,
+            long version,
+            Map<List<Check>, List<NodeId>> differing,
+            List<NodeId> alike) {}
+
+    MemberSchemas(long group, LocalSchema local, CapabilityTable table) {
+        this.group = group;
+        this.local = local;
+        this.table = table;
+    }
+
+    /** Sets the source of the group's configuration, which is null until it is known. */
+    public void follow(Supplier<@Nullable Configuration> configuration) {
+        members = configuration;
+    }
+
+    @Override
+    public NodeId self() {
+        return table.self();
+    }
+
+    @Override
+    public boolean checks(NodeId proposer) {
+        Differences current = current();
+        return !current.differing().isEmpty() || mayBeNewer(proposer, current);
+    }
+
+    /** Returns whether a host may have accepted a command that this one cannot decode. */
+    private boolean mayBeNewer(NodeId proposer, Differences current) {
+        return !proposer.equals(self()) && !current.alike().contains(proposer);
+    }
+
+    @Override
+    public @Nullable NotDone refusal(NodeId proposer, Payload command) {
+        Differences current = current();
+        List<String> problems = new ArrayList<>();
+        current.differing().forEach((checks, nodes) -> check(command, checks, nodes, problems));
+        if (mayBeNewer(proposer, current)) {
+            List<NodeId> nodes = new ArrayList<>(current.alike());
+            nodes.add(self());
+            check(command, local.checksFor(List.of(local.description())), nodes, problems);
+        }
+        if (problems.isEmpty()) {
+            return null;
+        }
+        return new NotDone(
+                NotDone.Reason.REFUSED,
+                "the command is held back, because "
+                        + String.join(", and ", problems)
+                        + "; nothing was done. Propose it again once every member runs a release"
+                        + " that supports it. A member that is down counts until it is upgraded or"
+                        + " removed");
+    }
+
+    private static void check(
+            Payload command, List<Check> checks, List<NodeId> nodes, List<String> problems) {
+        String part = null;
+        for (Check check : checks) {
+            part = check.unsupportedPart(command);
+            if (part == null) {
+                return;
+            }
+        }
+        if (part != null) {
+            String names =
+                    nodes.stream().map(NodeId::value).sorted().collect(Collectors.joining(", "));
+            problems.add(names + " cannot decode " + part);
+        }
+    }
+
+    @SuppressWarnings("ReferenceEquality") // a new object at worst repeats the comparison
+    private Differences current() {
+        Configuration configuration = members.get();
+        long version = table.version();
+        Differences known = differences;
+        if (known.configuration() != configuration || known.version() != version) {
+            known = compare(configuration, version);
+            differences = known;
+        }
+        return known;
+    }
+
+    private Differences compare(@Nullable Configuration configuration, long version) {
+        if (configuration == null) {
+            return new Differences(null, version, Map.of(), List.of());
+        }
+        Map<List<Check>, List<NodeId>> differing = new LinkedHashMap<>();
+        List<NodeId> alike = new ArrayList<>();
+        for (ReplicaId member : configuration.membership().replicas()) {
+            NodeId node = member.node();
+            if (member.isWitness() || node.equals(self())) {
+                continue;
+            }
+            List<String> theirs = table.schemasOf(node).candidates(group, local::isRelated);
+            if (theirs.contains(local.description())) {
+                alike.add(node);
+            } else {
+                List<Check> checks = local.checksFor(theirs);
+                if (!checks.isEmpty()) {
+                    differing.computeIfAbsent(checks, unused -> new ArrayList<>()).add(node);
+                }
+            }
+        }
+        return new Differences(
+                configuration,
+                version,
+                differing.isEmpty() ? Map.of() : differing,
+                List.copyOf(alike));
+    }
+}

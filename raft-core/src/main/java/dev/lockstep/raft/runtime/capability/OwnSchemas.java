@@ -1,0 +1,160 @@
+package dev.lockstep.raft.runtime.capability;
+
+import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.spi.CommandSchema;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Tracks the command schemas of this host's groups, for {@link AdvertisedSchemas}. A group keeps
+ * its schema while it is closed, and from the previous boot until it is opened. Thread-safe.
+ */
+final class OwnSchemas {
+    /** A schema with more groups becomes a default, and its groups are no longer tracked. */
+    static final int MAX_LISTED = 256;
+
+    /** Leaves space for the schemas of several hosts in a reply. */
+    static final int MAX_CHARS = 48 * 1024;
+
+    private static final Logger LOG = Loggers.of(OwnSchemas.class);
+    private static final String NO_SCHEMA = "";
+
+    private final Map<String, Usage> usages = new TreeMap<>();
+    private final Map<Long, Usage> listed = new HashMap<>();
+    private boolean warned;
+
+    private static final class Usage {
+        final String description;
+        final String compressed;
+        final Set<Long> groups = new TreeSet<>();
+        boolean isDefault;
+
+        /** Null until a group of this boot has the schema. */
+        @Nullable LocalSchema local;
+
+        Usage(String description) {
+            this.description = description;
+            this.compressed = AdvertisedSchemas.compress(description);
+        }
+
+        boolean hasSchema() {
+            return !description.equals(NO_SCHEMA);
+        }
+    }
+
+    /** Starts from what the previous boot advertised for the groups that are still stored. */
+    OwnSchemas(AdvertisedSchemas previous, List<Long> storedGroups) {
+        boolean hasUnlisted = false;
+        for (long group : storedGroups) {
+            String description = previous.listed().get(group);
+            if (description != null) {
+                assign(group, usage(description));
+            }
+            hasUnlisted |= description == null;
+        }
+        if (hasUnlisted) {
+            previous.defaults().forEach(description -> makeDefault(usage(description)));
+        }
+    }
+
+    /** Records the schema of a group that is being opened, and returns its shared form. */
+    synchronized LocalSchema opened(long group, CommandSchema schema, String description) {
+        Usage usage = usage(description);
+        LocalSchema local = usage.local;
+        if (local == null) {
+            local = new LocalSchema(schema, description);
+            usage.local = local;
+        }
+        if (!usage.isDefault && !listed.containsKey(group) && removePreviousDefault(local)) {
+            makeDefault(usage); // the groups that are still closed will get this release too
+        }
+        assign(group, usage);
+        return local;
+    }
+
+    private boolean removePreviousDefault(LocalSchema successor) {
+        return usages.values()
+                .removeIf(
+                        old ->
+                                old.isDefault
+                                        && old.local == null
+                                        && old.hasSchema()
+                                        && successor.isRelated(old.description));
+    }
+
+    /** Records that a group has no schema, and returns whether the text may have changed. */
+    synchronized boolean openedWithoutSchema(long group) {
+        boolean advertises = advertises();
+        assign(group, usage(NO_SCHEMA));
+        return advertises;
+    }
+
+    /** Forgets a group, and returns whether the text may have changed. */
+    synchronized boolean removed(long group) {
+        Usage usage = listed.remove(group);
+        if (usage != null && usage.groups.remove(group) && usage.groups.isEmpty()) {
+            usages.remove(usage.description);
+        }
+        return usage != null && (usage.hasSchema() || advertises());
+    }
+
+    private boolean advertises() {
+        return usages.values().stream().anyMatch(Usage::hasSchema);
+    }
+
+    private Usage usage(String description) {
+        return usages.computeIfAbsent(description, Usage::new);
+    }
+
+    private void assign(long group, Usage usage) {
+        if (usage.groups.contains(group)) {
+            return;
+        }
+        boolean unused = removed(group);
+        if (usage.groups.size() >= MAX_LISTED) {
+            makeDefault(usage);
+        } else if (!usage.isDefault) {
+            usage.groups.add(group);
+            listed.put(group, usage);
+        }
+    }
+
+    private void makeDefault(Usage usage) {
+        usage.isDefault = true;
+        usage.groups.forEach(listed::remove);
+        usage.groups.clear();
+    }
+
+    /** Returns the text to advertise, which is empty if no group has a schema. */
+    synchronized String text() {
+        // Groups without a schema matter only as exceptions from a default.
+        boolean hasDefault = usages.values().stream().anyMatch(u -> u.isDefault && u.hasSchema());
+        List<Usage> advertised = new ArrayList<>(usages.values());
+        advertised.removeIf(usage -> !usage.hasSchema() && (usage.isDefault || !hasDefault));
+        advertised.sort(Comparator.comparing(usage -> usage.local == null && usage.hasSchema()));
+        StringJoiner text = new StringJoiner(";");
+        for (Usage usage : advertised) {
+            String entry = AdvertisedSchemas.entry(usage.compressed, usage.groups);
+            if (text.length() + entry.length() < MAX_CHARS) {
+                text.add(entry);
+            } else if (!warned) {
+                warned = true;
+                LOG.warn(
+                        "This host's command schemas exceed {} characters, so it advertises only"
+                                + " some, and not all new commands are held back for it. Propose"
+                                + " new kinds of command only once all members are upgraded",
+                        MAX_CHARS);
+            }
+        }
+        return text.toString();
+    }
+}

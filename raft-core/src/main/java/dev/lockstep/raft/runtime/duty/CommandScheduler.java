@@ -1,0 +1,278 @@
+package dev.lockstep.raft.runtime.duty;
+
+import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.apply.Applier;
+import dev.lockstep.raft.runtime.apply.ScheduleReader;
+import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.request.Completion;
+import dev.lockstep.raft.runtime.turn.GroupContext;
+import dev.lockstep.raft.spi.ScheduledCommand;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Proposes the commands that a state machine schedules, one at a time, during one term as leader.
+ *
+ * <p>A {@link ScheduleReader} reports the next deadline. When it has passed, this class reads the
+ * schedule again behind the committed entries, and proposes what is still due.
+ */
+final class CommandScheduler implements Duty {
+    private static final Logger LOG = Loggers.of(CommandScheduler.class);
+
+    /** The pause before a command is repeated. Lets subscribers keep up with large batches. */
+    private static final long MIN_PAUSE_NANOS = 5_000_000;
+
+    private static final long MAX_REFUSED_PAUSE_NANOS = 500_000_000;
+    private static final long MAX_STUCK_PAUSE_NANOS = 10_000_000_000L;
+
+    /** A command that works in batches leaves its deadline in place, so some repeats are normal. */
+    private static final int NORMAL_RUNS = 100;
+
+    /** Keeps a far deadline from overflowing in nanoseconds. */
+    private static final long MAX_WAIT_MILLIS = TimeUnit.DAYS.toMillis(1);
+
+    private final Leadership leader;
+    private final GroupContext context;
+    private final Applier applier;
+    private final long term;
+
+    private @Nullable ScheduledCommand<Payload> next;
+
+    /** When to read the schedule although nothing is known to be due. */
+    private long refreshNanos = NEVER;
+
+    /** Whether a reading or a proposal is in flight. */
+    private boolean busy;
+
+    /** Whether {@link #next} has just been read on request. */
+    private boolean confirmed;
+
+    /** An attempt with an unknown outcome has been applied once this index has. */
+    private long awaitedIndex;
+
+    /** While many commands are due, slow readings leave half of the apply thread to others. */
+    private long pausedUntilNanos = Long.MIN_VALUE;
+
+    private long readCostNanos;
+
+    // The latest attempt, how often it has run or failed in a row, and when it may be repeated.
+    private @Nullable ScheduledCommand<Payload> attempted;
+    private int runs;
+    private int failures;
+    private long repeatNanos;
+
+    private boolean reportedFailure;
+    private boolean reportedRefusal;
+    private boolean reportedStuck;
+
+    CommandScheduler(Leadership leader, Applier applier, long term) {
+        this.leader = leader;
+        this.context = leader.context();
+        this.applier = applier;
+        this.term = term;
+        applier.followSchedule(
+                new ScheduleReader(
+                        term, context.clock(), reading -> leader.post(() -> onReading(reading))));
+    }
+
+    @Override
+    public void stop() {
+        applier.followSchedule(null);
+    }
+
+    @Override
+    public long run(long nowNanos) {
+        boolean isConfirmed = confirmed;
+        confirmed = false;
+        if ((next == null && refreshNanos == NEVER) || busy || context.isClosing()) {
+            return NEVER;
+        }
+        if (leader.core().appliedIndex() < awaitedIndex) {
+            return nowNanos + leader.options().heartbeatInterval().toNanos();
+        }
+        long dueNanos = next == null ? NEVER : dueNanos(next, nowNanos);
+        long readNanos = Math.max(Math.min(dueNanos, refreshNanos), pausedUntilNanos);
+        if (isConfirmed && next != null && dueNanos <= nowNanos) {
+            propose(next);
+        } else if (readNanos <= nowNanos) {
+            busy = true;
+            applier.readSchedule();
+        } else {
+            return readNanos;
+        }
+        return NEVER;
+    }
+
+    private boolean leads() {
+        RaftCore core = leader.core();
+        return core.role() == Role.LEADER && core.term() == term;
+    }
+
+    private long dueNanos(ScheduledCommand<Payload> command, long nowNanos) {
+        long logMillis = leader.logMillis();
+        if (command.dueMillis() > logMillis) {
+            long waitMillis =
+                    Math.min(command.dueMillis(), logMillis + MAX_WAIT_MILLIS) - logMillis;
+            return nowNanos + TimeUnit.MILLISECONDS.toNanos(waitMillis);
+        }
+        boolean repeats =
+                attempted != null
+                        && attempted.dueMillis() == command.dueMillis()
+                        && attempted.command().equals(command.command());
+        return repeats ? repeatNanos : nowNanos;
+    }
+
+    private void onReading(ScheduleReader.Reading reading) {
+        next = reading.next();
+        refreshNanos =
+                reading.refreshNanos() == NEVER
+                        ? NEVER
+                        : Math.min(refreshNanos, reading.refreshNanos());
+        readCostNanos = reading.costNanos();
+        if (reading.requested()) {
+            busy = false;
+            confirmed = true;
+        }
+        if (reading.failure() != null) {
+            // The cause may pass, as a lack of memory does, while no entry changes the state.
+            refreshNanos =
+                    Math.min(refreshNanos, context.clock().nanoTime() + MAX_STUCK_PAUSE_NANOS);
+            reportFailure(reading.failure());
+        }
+    }
+
+    private void propose(ScheduledCommand<Payload> command) {
+        if (!command.equals(attempted)) {
+            runs = 0;
+            failures = 0;
+        } else if (runs >= NORMAL_RUNS) {
+            reportStuck(command);
+        }
+        attempted = command;
+        busy = true;
+        Attempt attempt = new Attempt(command.dueMillis());
+        NotDone refusal = leader.proposeCommand(command.command(), attempt);
+        if (refusal != null) {
+            reportRefusal(refusal);
+            attempt.notDone(refusal);
+        }
+    }
+
+    private void onApplied() {
+        long now = context.clock().nanoTime();
+        busy = false;
+        failures = 0;
+        runs++;
+        repeatNanos = now + backoffNanos(runs - NORMAL_RUNS, MAX_STUCK_PAUSE_NANOS);
+        refreshNanos = now;
+        pausedUntilNanos = now + readCostNanos;
+    }
+
+    private void onFailed(boolean mayBeAppended) {
+        busy = false;
+        repeatNanos =
+                context.clock().nanoTime() + backoffNanos(failures++, MAX_REFUSED_PAUSE_NANOS);
+        if (mayBeAppended) {
+            awaitedIndex = leader.core().lastIndex();
+        }
+    }
+
+    private static long backoffNanos(int doublings, long maxNanos) {
+        return Math.min(MIN_PAUSE_NANOS << Math.max(0, Math.min(doublings, 20)), maxNanos);
+    }
+
+    /** Receives the outcome of one proposal, on any thread. */
+    private final class Attempt implements Completion {
+        private final long dueMillis;
+        private boolean ended;
+
+        Attempt(long dueMillis) {
+            this.dueMillis = dueMillis;
+        }
+
+        /**
+         * Keeps the command from getting an early timestamp, from the clock of another leader or
+         * from this one's after it has slewed back. Called on the core loop before each offer.
+         */
+        @Override
+        public boolean isAbandoned() {
+            return !leads() || leader.logMillis() < dueMillis;
+        }
+
+        @Override
+        public void done(long index, Payload result) {
+            end(CommandScheduler.this::onApplied);
+        }
+
+        @Override
+        public void notDone(NotDone cause) {
+            end(() -> onFailed(false));
+        }
+
+        @Override
+        public void unknown(OutcomeUnknown cause) {
+            end(() -> onFailed(true));
+        }
+
+        private void end(Runnable outcome) {
+            leader.post(
+                    () -> {
+                        if (!ended) {
+                            ended = true;
+                            outcome.run();
+                        }
+                    });
+        }
+    }
+
+    // ---- reports, each once per term ----
+
+    private void reportFailure(Throwable failure) {
+        if (!reportedFailure) {
+            reportedFailure = true;
+            context.log()
+                    .error(
+                            LOG,
+                            "{}: the state machine threw when asked for its next scheduled command."
+                                    + " No timer runs while it throws; other commands are not"
+                                    + " affected. Fix nextScheduledCommand or nextScheduledPayload",
+                            context.group(),
+                            failure);
+        }
+    }
+
+    private void reportRefusal(NotDone refusal) {
+        if (!reportedRefusal) {
+            reportedRefusal = true;
+            context.log()
+                    .warn(
+                            LOG,
+                            "{}: a scheduled command was refused. It is retried, and later timers"
+                                    + " wait for it. Cause: {}",
+                            context.group(),
+                            refusal.getMessage());
+        }
+    }
+
+    private void reportStuck(ScheduledCommand<Payload> command) {
+        if (!reportedStuck) {
+            reportedStuck = true;
+            context.log()
+                    .warn(
+                            LOG,
+                            "{}: the command scheduled for log time {} has run {} times and is still"
+                                    + " due. It is now repeated slowly, and later timers wait for it."
+                                    + " Make it remove or move its deadline, also when its timestamp"
+                                    + " equals the deadline. If it works in batches, use"
+                                    + " ScheduledCommand.withBacklog",
+                            context.group(),
+                            command.dueMillis(),
+                            runs);
+        }
+    }
+}

@@ -1,0 +1,59 @@
+package dev.lockstep.raft.runtime.duty;
+
+import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.runtime.apply.StateHashing;
+import java.util.SplittableRandom;
+
+/**
+ * Decides when a leader asks the replicas to run their state hashers: an election timeout after its
+ * log has grown or a peer has connected, or later if the host's budget requires it. An idle group
+ * therefore compares once, and then writes nothing.
+ */
+final class ComparisonSchedule implements Duty {
+    private final Leadership leader;
+    private final StateHashing hashing;
+
+    /** The index of the latest request, or 0 if it may have missed a replica. */
+    private long requestedIndex;
+
+    private long dueNanos = NEVER;
+
+    ComparisonSchedule(Leadership leader, StateHashing hashing) {
+        this.leader = leader;
+        this.hashing = hashing;
+    }
+
+    /** The peer may have restarted from a snapshot, or its report may have been lost. */
+    @Override
+    public void peerConnected() {
+        requestedIndex = 0;
+    }
+
+    @Override
+    public long run(long nowNanos) {
+        RaftCore core = leader.core();
+        RaftOptions options = leader.options();
+        long soonestNanos = nowNanos + options.electionTimeout().toNanos();
+        if (options.compareStateEvery() == 0 || core.lastIndex() == requestedIndex) {
+            dueNanos = NEVER;
+        } else if (dueNanos == NEVER) {
+            dueNanos = Math.max(soonestNanos, hashing.reserve(nowNanos));
+            if (hashing.takeMissed()) { // or the same groups would ask together every time
+                SplittableRandom random =
+                        new SplittableRandom(leader.context().group().key() ^ nowNanos);
+                dueNanos += random.nextLong(options.electionTimeout().toNanos());
+            }
+        } else if (dueNanos <= nowNanos) {
+            long lastIndex = core.lastIndex();
+            if (!hashing.isBusy()) {
+                leader.step(new Event.CompareStates());
+            }
+            boolean isAppended = core.lastIndex() > lastIndex;
+            requestedIndex = isAppended ? core.lastIndex() : requestedIndex;
+            dueNanos = isAppended ? NEVER : soonestNanos;
+        }
+        return dueNanos;
+    }
+}

@@ -1,0 +1,25 @@
+package dev.lockstep.raft.runtime.duty;
+
+/**
+ * A job that a replica does by itself while it leads. {@link LeaderDuties} creates it when a term
+ * as leader starts, and drops it when that term ends. It must therefore keep nothing that the next
+ * leader would need. Confined to the core loop.
+ */
+interface Duty {
+    long NEVER = Long.MAX_VALUE;
+
+    /**
+     * Does what is due. It is called at the returned time, after each task of {@link
+     * Leadership#post}, and at least once per heartbeat unless the group is quiescent. A write
+     * alone does not call it.
+     *
+     * @return when to call it again, or {@link #NEVER}
+     */
+    long run(long nowNanos);
+
+    /** Is told that a connection to a peer has been established. */
+    default void peerConnected() {}
+
+    /** Undoes what the duty has registered elsewhere, because the term has ended. */
+    default void stop() {}
+}

@@ -1,0 +1,77 @@
+package dev.lockstep.raft.runtime.group;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.loop.Callbacks;
+import dev.lockstep.raft.runtime.request.PendingBytes;
+import dev.lockstep.raft.runtime.request.PendingRead;
+import dev.lockstep.raft.runtime.turn.GroupContext;
+import dev.lockstep.raft.spi.ReadLevel;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Determines whether a replica has applied everything that was committed when it was opened. Its
+ * own commit index may lag the group's, so this takes one read barrier, started when a leader is
+ * first known.
+ */
+public final class CatchUpCheck {
+    private final GroupContext group;
+    private final GroupLifecycle lifecycle;
+    private boolean started;
+    private volatile boolean caughtUp;
+
+    CatchUpCheck(GroupContext group, GroupLifecycle lifecycle) {
+        this.group = group;
+        this.lifecycle = lifecycle;
+    }
+
+    /** Starts the check unless it has been started. Called on the group's core loop. */
+    void leaderKnown() {
+        if (!started) {
+            started = true;
+            check();
+        }
+    }
+
+    public boolean hasCaughtUp() {
+        return caughtUp;
+    }
+
+    /** Records that a barrier was passed, before its future completes, and returns its index. */
+    long reached(long index, Payload unusedResponse) {
+        caughtUp = true;
+        group.view().endPending();
+        return index;
+    }
+
+    private void check() {
+        if (caughtUp || group.refusal() != null || group.view().roleView().role() == Role.HALTED) {
+            return;
+        }
+        // The barrier bypasses the application's executor, and does not count as pending work that
+        // would delay close().
+        PendingRead<Long> barrier =
+                new PendingRead<>(
+                        new Callbacks(Runnable::run, null),
+                        null,
+                        this::reached,
+                        null,
+                        group.clock().nanoTime(),
+                        Long.MAX_VALUE,
+                        new PendingBytes(new LongAdder()));
+        CompletableFuture<Long> unused =
+                lifecycle
+                        .submit(barrier, ReadLevel.LINEARIZABLE)
+                        .whenComplete((index, failure) -> ended(failure));
+    }
+
+    private void ended(@Nullable Throwable failure) {
+        if (failure == null) {
+            group.turn().post(() -> {}); // an idle group would keep the barrier until its next turn
+        } else if (group.refusal() == null) {
+            group.coreLoop().after(group.options().heartbeatInterval().toNanos(), this::check);
+        }
+    }
+}

@@ -1,0 +1,321 @@
+package dev.lockstep.raft.runtime.opening;
+
+import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.log.CommandTracker;
+import dev.lockstep.raft.core.state.FounderSource;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.RecoveredReplica;
+import dev.lockstep.raft.model.SnapshotMeta;
+import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.apply.DurableMachineState;
+import dev.lockstep.raft.runtime.apply.DurableStateOpener;
+import dev.lockstep.raft.runtime.apply.WitnessStateMachine;
+import dev.lockstep.raft.runtime.group.GroupHandle;
+import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.loop.GroupTasks;
+import dev.lockstep.raft.runtime.loop.JvmErrors;
+import dev.lockstep.raft.runtime.replica.Replica;
+import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.DurableStateMachine;
+import dev.lockstep.raft.spi.EventLoop;
+import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.RaftListener;
+import dev.lockstep.raft.spi.StateMachine;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Opens groups in three steps: recovers or creates the replica on the log loop, opens a durable
+ * state machine on its apply thread, and starts the core on its core loop. New replicas share a
+ * sync, in batches small enough not to delay the writes of running groups.
+ */
+public final class GroupOpener {
+    private static final int MAX_BATCH = 256;
+
+    private static final Logger LOG = Loggers.of(GroupOpener.class);
+
+    private final LogStore store;
+    private final GroupCommitWriter writer;
+    private final EventLoop logLoop;
+    private final Replica.Host host;
+    private final Clock clock;
+    private final RaftListener listener;
+    private final Consumer<GroupHandle> applyOptionChanges;
+    private final Queue<Request> waiting = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean scheduled = new AtomicBoolean();
+
+    /**
+     * A request to open a group.
+     *
+     * @param listed the configured peers
+     */
+    record Request(
+            GroupId group,
+            List<NodeId> founders,
+            FounderSource source,
+            List<NodeId> listed,
+            StateMachine machine,
+            GroupHandle handle,
+            GroupTasks snapshotLoop,
+            long seed) {
+        /** Returns whether the group was closed while it was being opened. */
+        boolean isClosed() {
+            return handle.lifecycle().isStopped();
+        }
+
+        /** Returns the configured or connected peers that are not initial voters. */
+        List<NodeId> others() {
+            TreeSet<NodeId> others = new TreeSet<>(listed);
+            others.addAll(handle.context().coreLoop().peers().connected());
+            others.removeAll(founders);
+            others.remove(handle.context().coreLoop().failureDetector().node());
+            return List.copyOf(others);
+        }
+
+        boolean asWitness() {
+            return machine == WitnessStateMachine.INSTANCE;
+        }
+    }
+
+    public GroupOpener(
+            Replica.Host host,
+            GroupCommitWriter writer,
+            EventLoop logLoop,
+            Clock clock,
+            RaftListener listener,
+            Consumer<GroupHandle> applyOptionChanges) {
+        this.applyOptionChanges = applyOptionChanges;
+        this.host = host;
+        this.store = host.store();
+        this.writer = writer;
+        this.logLoop = logLoop;
+        this.clock = clock;
+        this.listener = listener;
+    }
+
+    /** Queues a request. Thread-safe. */
+    void add(Request request) {
+        try {
+            applyOptionChanges.accept(request.handle());
+        } catch (
+                IllegalArgumentException
+                        e) { // a conflicting change came while the group was opening
+            notOpened(request.handle(), OpeningFaults.of(e), e);
+            return;
+        }
+        waiting.add(request);
+        schedule();
+    }
+
+    private void schedule() {
+        if (scheduled.compareAndSet(false, true)) {
+            logLoop.execute(this::run);
+        }
+    }
+
+    private void run() {
+        scheduled.set(false);
+        List<Request> all = new ArrayList<>();
+        while (all.size() < MAX_BATCH && !waiting.isEmpty()) {
+            Request next = waiting.remove();
+            // A closed group may already have been removed.
+            if (!next.isClosed() && !haltIfFound(next) && !haltIfRecorded(next)) {
+                all.add(next);
+            }
+        }
+        createReplicas(all);
+        writer.forget(all.stream().map(Request::group).collect(Collectors.toSet()));
+        for (Request request : all) {
+            try {
+                if (!request.isClosed()) {
+                    onRecovered(recover(request), request);
+                }
+            } catch (Throwable e) {
+                JvmErrors.rethrow(e);
+                notOpened(request.handle(), OpeningFaults.of(e), e);
+            }
+        }
+        if (!waiting.isEmpty()) {
+            schedule();
+        }
+    }
+
+    /** Halts a group whose state this process has found to be untrustworthy. */
+    private boolean haltIfFound(Request request) {
+        CompletableFuture<Fault> report = writer.faults().found(request.group());
+        if (report != null) {
+            haltWith(report, request);
+        }
+        return report != null;
+    }
+
+    /** Halts a group whose state an earlier process found to be untrustworthy. */
+    private boolean haltIfRecorded(Request request) {
+        try {
+            Fault fault = store.recordedFault(request.group());
+            if (fault == null) {
+                return false;
+            }
+            notOpened(request.handle(), fault, new StorageException(fault));
+        } catch (Throwable e) {
+            JvmErrors.rethrow(e);
+            notOpened(request.handle(), OpeningFaults.of(e), e);
+        }
+        return true;
+    }
+
+    private void haltWith(CompletableFuture<Fault> report, Request request) {
+        CompletableFuture<Void> unusedReport =
+                report.thenAccept(
+                        fault -> notOpened(request.handle(), fault, new StorageException(fault)));
+    }
+
+    private void createReplicas(List<Request> all) {
+        Map<GroupId, Boolean> asWitness = new TreeMap<>();
+        all.forEach(request -> asWitness.put(request.group(), request.asWitness()));
+        try {
+            store.makeReplicas(asWitness);
+        } catch (Throwable e) {
+            JvmErrors.rethrow(e);
+            LOG.debug("Creating replicas failed; each affected group reports its own error", e);
+        }
+    }
+
+    private RecoveredReplica recover(Request request) throws IOException {
+        RecoveredReplica recovered = store.replica(request.group(), request.asWitness());
+        if (recovered.id().isWitness() != request.asWitness()) {
+            throw new StorageException(OpeningFaults.otherKind(recovered.id(), request.group()));
+        }
+        return recovered;
+    }
+
+    /** Continues with a recovered replica. Called on the log loop. */
+    private void onRecovered(RecoveredReplica replica, Request request) {
+        CommandTracker commands =
+                StoredCommands.find(store, request.group(), replica, request.machine());
+        if (request.machine() instanceof DurableStateMachine durable) {
+            request.handle()
+                    .context()
+                    .applyQueue()
+                    .execute(() -> openState(replica, commands, durable, request));
+        } else {
+            request.handle().context().turn().post(() -> start(replica, commands, null, request));
+        }
+    }
+
+    /**
+     * Checks the durable state against the log before the core starts. Runs on the apply thread.
+     */
+    private void openState(
+            RecoveredReplica found,
+            CommandTracker commands,
+            DurableStateMachine machine,
+            Request request) {
+        if (request.isClosed()) {
+            return;
+        }
+        try {
+            DurableMachineState state =
+                    new DurableStateOpener(request.group(), found, machine).open();
+            request.handle()
+                    .context()
+                    .turn()
+                    .post(
+                            () ->
+                                    start(
+                                            found.withOwnState(state.reached()),
+                                            commands,
+                                            state,
+                                            request));
+        } catch (StorageException e) {
+            if (e.fault().code() == Fault.Code.LOG_REVERTED) {
+                // The store is the only evidence, and the log's other groups have none.
+                haltWith(writer.faults().recordForDirectory(e.fault()), request);
+            } else {
+                notOpened(request.handle(), e.fault(), e);
+            }
+        } catch (Throwable e) {
+            JvmErrors.rethrowOutOfMemory(e);
+            notOpened(request.handle(), OpeningFaults.stateNotOpened(request.group(), e), e);
+        }
+    }
+
+    private void notOpened(GroupHandle handle, Fault fault, Throwable cause) {
+        handle.context().log().error(LOG, "Group {} could not be opened", handle.group(), cause);
+        handle.context()
+                .turn()
+                .post(
+                        () -> {
+                            handle.lifecycle().failedToOpen(fault);
+                            handle.lifecycle()
+                                    .listeners()
+                                    .after(listener)
+                                    .halted(handle.group(), fault);
+                        });
+    }
+
+    /** Starts the replica on its core loop, or fails its queued requests. */
+    private void start(
+            RecoveredReplica recovered,
+            CommandTracker commands,
+            @Nullable DurableMachineState state,
+            Request request) {
+        // A fault of the directory may have been found since the replica was recovered.
+        if (request.isClosed() || haltIfFound(request)) {
+            return;
+        }
+        GroupId group = request.group();
+        RaftOptions options = request.handle().options();
+        Replica replica;
+        try {
+            RaftCore core =
+                    new RaftCore(
+                            recovered,
+                            request.founders(),
+                            request.others(),
+                            request.source(),
+                            commands,
+                            options,
+                            request.seed(),
+                            clock.nanoTime());
+            replica =
+                    new Replica(
+                            core,
+                            options,
+                            host,
+                            request.handle().callers(),
+                            request.machine(),
+                            state,
+                            request.snapshotLoop(),
+                            request.handle().lifecycle().listeners().after(listener));
+            SnapshotMeta snapshot = recovered.snapshot();
+            if (snapshot != null) {
+                replica.restore(snapshot);
+            }
+        } catch (Throwable e) {
+            JvmErrors.rethrow(e);
+            notOpened(request.handle(), OpeningFaults.notLoaded(group, recovered, e), e);
+            return;
+        }
+        request.handle().lifecycle().opened(replica);
+        if (request.handle().context().coreLoop().isDraining()) {
+            request.handle().operator().drainChanged();
+        }
+    }
+}

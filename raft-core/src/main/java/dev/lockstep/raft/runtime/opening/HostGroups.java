@@ -1,0 +1,410 @@
+package dev.lockstep.raft.runtime.opening;
+
+import dev.lockstep.raft.core.state.FounderSource;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.runtime.apply.WitnessStateMachine;
+import dev.lockstep.raft.runtime.capability.AttributeExchange;
+import dev.lockstep.raft.runtime.capability.CapabilityTable;
+import dev.lockstep.raft.runtime.capability.MemberSchemas;
+import dev.lockstep.raft.runtime.capability.SchemaAdvertiser;
+import dev.lockstep.raft.runtime.group.GroupHandle;
+import dev.lockstep.raft.runtime.log.GroupAccount;
+import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.loop.Callbacks;
+import dev.lockstep.raft.runtime.loop.HostFailure;
+import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.opening.GroupOpener.Request;
+import dev.lockstep.raft.runtime.proposal.ProposalValidator;
+import dev.lockstep.raft.runtime.request.KeepAliveMachine;
+import dev.lockstep.raft.runtime.request.PendingBytes;
+import dev.lockstep.raft.runtime.turn.CoreLoop;
+import dev.lockstep.raft.runtime.turn.GroupContext;
+import dev.lockstep.raft.spi.CommandSchema;
+import dev.lockstep.raft.spi.EventLoop;
+import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.MemoryUse;
+import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.spi.StoredReplica;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Opens, looks up and removes the groups of a host. Thread-safe. */
+public final class HostGroups {
+    private static final Logger LOG = LoggerFactory.getLogger(HostGroups.class);
+
+    /** Open groups by key. Modified only by this class, under its lock. */
+    private final Map<Long, GroupHandle> open;
+
+    private final List<NodeId> nodes;
+
+    /** The configured founders that are not peers. Each is logged once, not once per group. */
+    private final Set<NodeId> unknownFounders = ConcurrentHashMap.newKeySet();
+
+    /** The initial voters of the group opened last, which the next group shares if it can. */
+    private volatile List<NodeId> lastVoters = List.of();
+
+    private final GroupOptions options;
+    private final SplittableRandom random;
+    private final Callbacks callbacks;
+    private final LogStore store;
+    private final GroupCommitWriter writer;
+    private final CoreLoop first;
+    private final EventLoop logLoop;
+    private final EventLoop receiveLoop;
+    private final LoopPlacement placement;
+    private final GroupOpener opener;
+    private final NewGroups newGroups;
+    private final SchemaAdvertiser schemas;
+    private final CapabilityTable capabilities;
+
+    /** Whether the host stored any group when it started. */
+    private final boolean startedWithGroups;
+
+    private final Map<GroupId, GroupRemoval> removing = new TreeMap<>();
+
+    /** The total over all groups. */
+    private final LongAdder pendingBytes = new LongAdder();
+
+    private boolean closed;
+
+    public HostGroups(
+            Map<Long, GroupHandle> open,
+            List<NodeId> nodes,
+            GroupOptions options,
+            SplittableRandom random,
+            Callbacks callbacks,
+            LogStore store,
+            GroupCommitWriter writer,
+            CoreLoop first,
+            EventLoop logLoop,
+            EventLoop receiveLoop,
+            LoopPlacement placement,
+            AttributeExchange attributes,
+            GroupOpener opener) {
+        this.open = open;
+        this.nodes = nodes;
+        this.options = options;
+        this.random = random;
+        this.callbacks = callbacks;
+        this.store = store;
+        this.writer = writer;
+        this.first = first;
+        this.logLoop = logLoop;
+        this.receiveLoop = receiveLoop;
+        this.placement = placement;
+        this.opener = opener;
+        List<GroupId> stored = store.replicas().stream().map(replica -> replica.group()).toList();
+        this.newGroups = new NewGroups(first, store.identity().node(), stored);
+        this.schemas = new SchemaAdvertiser(attributes, first, stored);
+        this.capabilities = attributes.capabilities();
+        this.startedWithGroups = !stored.isEmpty();
+    }
+
+    /** Returns the configured peers. */
+    public List<NodeId> peers() {
+        return List.copyOf(nodes);
+    }
+
+    /** Returns the group, or null if it is not open. */
+    public @Nullable GroupHandle group(GroupId group) {
+        GroupHandle handle = open.get(group.key());
+        return handle == null || !handle.group().equals(group) ? null : handle;
+    }
+
+    /**
+     * Starts opening a replica. The returned handle can be used immediately.
+     *
+     * @throws IllegalStateException if the group is already open or the host is closed
+     */
+    public GroupHandle open(GroupId group, StateMachine machine) {
+        return open(group, nodes, founderSource(), machine);
+    }
+
+    /** The peers of a host that already has groups may differ from the cluster's voters. */
+    private FounderSource founderSource() {
+        if (!options.sharesMembership()) {
+            return FounderSource.CONFIGURED;
+        }
+        return startedWithGroups || newGroups.hasEstablishedGroup()
+                ? FounderSource.CLUSTER
+                : FounderSource.CLUSTER_OR_CONFIGURED;
+    }
+
+    /**
+     * Opens a replica of an existing group and requests that it become a voter.
+     *
+     * @throws IllegalArgumentException if there are no other peers
+     * @throws IllegalStateException if the group is already open or the host is closed
+     */
+    public GroupHandle join(GroupId group, StateMachine machine) {
+        NodeId self = store.identity().node();
+        List<NodeId> others = nodes.stream().filter(node -> !node.equals(self)).toList();
+        GroupHandle handle = open(group, others, founderSource(), machine);
+        if (!options.isStandby(self)) {
+            new GroupJoiner(handle, self, MembershipChange.Action.JOIN).request();
+        }
+        return handle;
+    }
+
+    /** Opens a witness, which has no state machine. */
+    public GroupHandle openWitness(GroupId group) {
+        return open(group, WitnessStateMachine.INSTANCE);
+    }
+
+    /** Opens a witness that takes its initial voters from the full replicas. */
+    public GroupHandle openAnnounced(GroupId group) {
+        return open(group, nodes, FounderSource.ANNOUNCED, WitnessStateMachine.INSTANCE);
+    }
+
+    /** Opens a witness of a group with the given initial voters. */
+    public GroupHandle openWitness(GroupId group, List<NodeId> founders) {
+        return open(group, founders, WitnessStateMachine.INSTANCE);
+    }
+
+    /**
+     * Opens a replica of a group with the given initial voters.
+     *
+     * @throws IllegalArgumentException if the list names no peer, or names both this host and a
+     *     node that is not a peer
+     * @throws IllegalStateException if the group is already open or the host is closed
+     */
+    public GroupHandle open(GroupId group, List<NodeId> founders, StateMachine machine) {
+        return open(group, founders, FounderSource.CONFIGURED, machine);
+    }
+
+    private GroupHandle open(
+            GroupId group, List<NodeId> named, FounderSource source, StateMachine machine) {
+        // A host that is not a founder never bootstraps, so it needs no founder that has left.
+        List<NodeId> founders =
+                named.contains(store.identity().node())
+                        ? named
+                        : named.stream().filter(nodes::contains).toList();
+        if (founders.isEmpty() || !nodes.containsAll(founders)) {
+            throw new IllegalArgumentException(
+                    "the founders (initial voters) of group "
+                            + group
+                            + " must be a non-empty subset of the peers "
+                            + nodes
+                            + ": "
+                            + named);
+        }
+        for (NodeId founder : named) {
+            if (!nodes.contains(founder) && unknownFounders.add(founder)) {
+                LOG.warn(
+                        "Ignoring founder {} of group {}: it is not among the peers {}. That is harmless if it has left the cluster; otherwise correct the founders or the peers",
+                        founder,
+                        group,
+                        nodes);
+            }
+        }
+        List<NodeId> voters = shared(options.initialVoters(group, founders));
+        RaftOptions groupOptions = options.of(group);
+        CommandSchema schema = machine.commandSchema();
+        String description = schema == null ? "" : schema.description();
+        GroupHandle handle;
+        LoopPlacement.Assignment assignment;
+        long seed;
+        synchronized (this) {
+            HostFailure failure = callbacks.failStop().failure();
+            if (failure != null) {
+                throw new IllegalStateException(failure.fault().toString(), failure.cause());
+            }
+            if (closed) {
+                throw new IllegalStateException("this host is closed");
+            }
+            GroupHandle before = open.get(group.key());
+            if (before != null) {
+                throw OpeningFaults.alreadyOpen(group, before);
+            }
+            if (removing.containsKey(group)) {
+                throw new IllegalStateException(
+                        "group " + group + " is being removed from this host");
+            }
+            seed = random.nextLong();
+            assignment = placement.assign(group);
+            MemberSchemas holdBack = schemas.opened(group, schema, description);
+            ProposalValidator validator = new ProposalValidator(machine, holdBack);
+            // Request IDs start at a random value, so that a reply sent to an earlier process
+            // matches no request of this one.
+            GroupContext context =
+                    new GroupContext(
+                            group,
+                            assignment.replicas.loop(),
+                            groupOptions,
+                            assignment.apply,
+                            callbacks,
+                            machine instanceof KeepAliveMachine,
+                            random.nextLong() >>> 1);
+            handle =
+                    new GroupHandle(
+                            context,
+                            assignment.replicas,
+                            validator,
+                            new PendingBytes(
+                                    pendingBytes,
+                                    new GroupAccount(first.budget(), MemoryUse.REQUESTS)),
+                            this::forget);
+            GroupView view = handle.view();
+            validator.limitSize(bytes -> capabilities.refusalOfSize(view.configuration(), bytes));
+            if (holdBack != null) {
+                holdBack.follow(handle.view()::configuration);
+            }
+            open.put(group.key(), handle);
+        }
+        first.metrics().groupOpened(group);
+        NodeId self = store.identity().node();
+        if (options.isStandby(self)) {
+            new GroupJoiner(handle, self, MembershipChange.Action.ADD_LEARNER).requestIfEmpty();
+        }
+        newGroups.opened(
+                handle, source != FounderSource.CONFIGURED || !options.sharesMembership(), source);
+        opener.add(
+                new Request(
+                        group, voters, source, nodes, machine, handle, assignment.snapshot, seed));
+        return handle;
+    }
+
+    /** Returns the stored replicas that are not open, sorted by group. */
+    public List<StoredReplica> unopened() {
+        List<StoredReplica> kept = new ArrayList<>(store.replicas());
+        kept.removeIf(replica -> open.containsKey(replica.group().key()));
+        return kept;
+    }
+
+    /**
+     * Deletes the replica of a closed or closing group.
+     *
+     * @param evenIfMember whether to delete it even if it is still a member
+     */
+    public CompletableFuture<Void> remove(GroupId group, boolean evenIfMember) {
+        GroupHandle closing;
+        LoopPlacement.Assignment assignment;
+        GroupRemoval removal;
+        synchronized (this) {
+            closing = group(group);
+            NotDone refusal = refusalToRemove(group, closing);
+            if (refusal != null) {
+                return CompletableFuture.failedFuture(refusal);
+            }
+            removal =
+                    new GroupRemoval(
+                            group,
+                            evenIfMember,
+                            store,
+                            writer,
+                            callbacks,
+                            deleted -> removed(group, deleted));
+            removing.put(group, removal);
+            assignment = placement.assign(group);
+        }
+        CompletableFuture<Void> stopped =
+                closing == null
+                        ? CompletableFuture.completedFuture(null)
+                        : closing.lifecycle().close();
+        EventLoop.Cancellation deadline =
+                first.loop()
+                        .at(
+                                first.clock().nanoTime()
+                                        + options.host().proposalTimeout().toNanos(),
+                                removal::expire);
+        // Wait for the group's queued work, or a snapshot being written would survive the removal.
+        CompletableFuture<Void> unusedRun =
+                stopped.thenRunAsync(() -> {}, assignment.apply)
+                        .thenRunAsync(() -> {}, assignment.snapshot)
+                        .thenRunAsync(() -> {}, receiveLoop::execute)
+                        .thenRunAsync(removal::run, logLoop::execute)
+                        .thenRunAsync(deadline::cancel, first.loop()::execute);
+        return removal.future();
+    }
+
+    /** Releases the group after a removal, successful or not. */
+    private void removed(GroupId group, boolean deleted) {
+        if (deleted) {
+            schemas.removed(group);
+        }
+        synchronized (this) {
+            removing.remove(group);
+        }
+        placement.release(group, new CompletableFuture<>());
+    }
+
+    /** Refuses further opens and removals, and returns the open groups. */
+    public synchronized List<GroupHandle> close() {
+        closed = true;
+        return List.copyOf(open.values());
+    }
+
+    /** Forgets the groups that could not close, because the host has failed. */
+    public void forgetRemaining() {
+        for (GroupHandle handle : close()) {
+            first.metrics().groupClosed(handle.group());
+            synchronized (this) {
+                open.remove(handle.group().key());
+            }
+        }
+    }
+
+    /** Expires pending removals during shutdown, when their timers no longer fire. */
+    public void expireRemovals() {
+        List<GroupRemoval> left;
+        synchronized (this) {
+            left = List.copyOf(removing.values());
+        }
+        left.forEach(GroupRemoval::expire);
+    }
+
+    private @Nullable NotDone refusalToRemove(GroupId group, @Nullable GroupHandle handle) {
+        HostFailure failure = callbacks.failStop().failure();
+        if (failure != null) {
+            return failure.notDone();
+        }
+        if (closed) {
+            return new NotDone(
+                    NotDone.Reason.CLOSED,
+                    "this host is closed; group " + group + " was not removed");
+        }
+        boolean isOpen = handle != null && !handle.context().isClosing();
+        if (isOpen || removing.containsKey(group)) {
+            return new NotDone(
+                    NotDone.Reason.REFUSED,
+                    "group "
+                            + group
+                            + (isOpen
+                                    ? " is open on this host; close it first. Nothing was done"
+                                    : " is already being removed from this host"));
+        }
+        return null;
+    }
+
+    private void forget(GroupHandle handle) {
+        newGroups.closed(handle);
+        first.metrics().groupClosed(handle.group()); // before it can be opened again
+        synchronized (this) {
+            open.remove(handle.group().key(), handle);
+        }
+        placement.release(handle.group(), handle.lifecycle().idle());
+    }
+
+    private List<NodeId> shared(List<NodeId> voters) {
+        List<NodeId> last = lastVoters;
+        if (!last.equals(voters)) {
+            last = List.copyOf(voters);
+            lastVoters = last;
+        }
+        return last;
+    }
+}

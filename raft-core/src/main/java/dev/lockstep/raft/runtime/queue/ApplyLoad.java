@@ -1,0 +1,172 @@
+package dev.lockstep.raft.runtime.queue;
+
+import java.util.concurrent.atomic.AtomicLongFieldUpdater;
+
+/**
+ * Measures a group's state machine: what its commands cost, and whether it is busy or stuck. The
+ * group's apply queue updates it; any thread may read it.
+ */
+public final class ApplyLoad {
+    /** How long a call may take, beyond twice the usual cost, before it counts as a stall. */
+    private static final long CALL_GRACE_NANOS = 2_000_000_000L;
+
+    /** The same for a snapshot, restore, commit or state hash, and for a wait for the thread. */
+    private static final long LONG_GRACE_NANOS = 8_000_000_000L;
+
+    private static final AtomicLongFieldUpdater<ApplyLoad> BUSY_UNTIL =
+            AtomicLongFieldUpdater.newUpdater(ApplyLoad.class, "busyUntilNanos");
+    private static final AtomicLongFieldUpdater<ApplyLoad> INDEX =
+            AtomicLongFieldUpdater.newUpdater(ApplyLoad.class, "index");
+    private static final AtomicLongFieldUpdater<ApplyLoad> COMMANDS =
+            AtomicLongFieldUpdater.newUpdater(ApplyLoad.class, "commands");
+    private static final AtomicLongFieldUpdater<ApplyLoad> SPENT =
+            AtomicLongFieldUpdater.newUpdater(ApplyLoad.class, "spentNanos");
+
+    /**
+     * A call counts as busy, not stuck, for this multiple of the usual cost, because costs vary.
+     */
+    private static final int CALL_COST_FACTOR = 2;
+
+    private final CostEstimate cost = new CostEstimate();
+
+    private final ResultSize resultSize = new ResultSize();
+
+    // Written for every command, so without a fence.
+    private volatile long busyUntilNanos;
+    private volatile long index;
+    private volatile long commands;
+    private volatile long spentNanos;
+
+    /** The number of commands when they were last timed. Read only after {@link #commands}. */
+    private long timedCommands;
+
+    // Confined to the core loop.
+    private long seenCommands;
+    private long seenNanos;
+
+    private volatile long commitNanos;
+    private volatile boolean capturing;
+
+    /** Time that other groups had the thread, and that is not yet charged to commands. */
+    private long waitedNanos;
+
+    private int competitors;
+
+    /** Time that slow queries had the thread, and that is not yet charged to commands. */
+    private long queriedNanos;
+
+    /** Records that a call has ended or is about to start. */
+    public void progressed(long nowNanos) {
+        BUSY_UNTIL.lazySet(
+                this, nowNanos + CALL_GRACE_NANOS + CALL_COST_FACTOR * cost.nanos(nowNanos));
+    }
+
+    /** Records the start of a step that may take seconds. */
+    public void longStepStarted(long nowNanos) {
+        BUSY_UNTIL.lazySet(this, nowNanos + LONG_GRACE_NANOS);
+    }
+
+    public void capturing(boolean now) {
+        capturing = now;
+    }
+
+    /** Records that the group has the thread, after waiting for that many turns of other groups. */
+    void turnStarted(long waitNanos, int otherTurns, long nowNanos) {
+        waitedNanos = Math.max(0, waitNanos);
+        competitors = Math.max(0, otherTurns);
+        progressed(nowNanos);
+    }
+
+    public void queried(long nanos) {
+        queriedNanos = nanos;
+    }
+
+    /**
+     * Records commands. Their cost includes waiting for the thread, but no more than if the thread
+     * were shared evenly, so a slow neighbor does not make a fast state machine look slow.
+     */
+    public void applied(long nanos, int count, long nowNanos) {
+        long forGroups = Math.min(waitedNanos, competitors * nanos);
+        long forQueries = Math.min(queriedNanos, nanos);
+        waitedNanos -= forGroups;
+        queriedNanos -= forQueries;
+        long total = nanos + forGroups + forQueries;
+        cost.record(total, count, nowNanos);
+        timedCommands = commands;
+        SPENT.lazySet(this, spentNanos + total);
+        progressed(nowNanos);
+    }
+
+    /** Counts a command, which is timed by a later {@link #applied}. */
+    public void ran() {
+        COMMANDS.lazySet(this, commands + 1);
+    }
+
+    /**
+     * Records a durable state machine's commit. It is left out of {@link #commandNanos}, because a
+     * larger batch may take no longer.
+     */
+    public void committed(long nanos) {
+        commitNanos = nanos;
+        SPENT.lazySet(this, spentNanos + nanos);
+    }
+
+    /** Returns whether pending work is progressing, or has not yet taken unusually long. */
+    public boolean isBusy(long nowNanos) {
+        return nowNanos - busyUntilNanos < 0;
+    }
+
+    /**
+     * Like {@link #isBusy}, and also true while a run of commands that are timed together makes
+     * progress. Called by the core loop alone, at least once per heartbeat while work is pending.
+     */
+    public boolean isBusyOrAdvancing(long nowNanos) {
+        long count = commands;
+        if (count != seenCommands) {
+            seenCommands = count;
+            seenNanos = nowNanos;
+        }
+        return isBusy(nowNanos)
+                || (count > timedCommands && nowNanos - seenNanos < CALL_GRACE_NANOS);
+    }
+
+    boolean isBusyCapturing(long nowNanos) {
+        return capturing && isBusy(nowNanos);
+    }
+
+    /** Returns a low estimate of the time per command, or 0 if it is unknown. */
+    public long commandNanos(long nowNanos) {
+        return cost.nanos(nowNanos);
+    }
+
+    /** Returns the expected size of a command's result. */
+    public ResultSize resultSize() {
+        return resultSize;
+    }
+
+    public void reached(long entryIndex) {
+        INDEX.lazySet(this, entryIndex);
+    }
+
+    /** Returns the last index applied. The core learns it only at the end of a batch. */
+    public long index() {
+        return index;
+    }
+
+    public long commands() {
+        return commands;
+    }
+
+    /** Returns the total cost of all commands and commits. */
+    public long spentNanos() {
+        return spentNanos;
+    }
+
+    public long lastCommitNanos() {
+        return commitNanos;
+    }
+
+    CostEstimate cost() {
+        return cost;
+    }
+}

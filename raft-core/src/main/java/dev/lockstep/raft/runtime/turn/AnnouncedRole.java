@@ -1,0 +1,53 @@
+package dev.lockstep.raft.runtime.turn;
+
+import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The role and leader that a core's effects have announced, and that the replica's requests have
+ * therefore acted on. The core itself may be ahead until the end of the turn. Confined to the core
+ * loop.
+ */
+public final class AnnouncedRole {
+    private Role role = Role.FOLLOWER;
+    private long term;
+    private @Nullable ReplicaId leader;
+    private @Nullable Fault fault;
+
+    public void changed(Role role, long term, @Nullable ReplicaId leader) {
+        this.role = role;
+        this.term = term;
+        this.leader = leader;
+    }
+
+    public void reported(Fault fault) {
+        this.fault = fault;
+    }
+
+    public Role role() {
+        return role;
+    }
+
+    public boolean leads() {
+        return role == Role.LEADER;
+    }
+
+    /** Returns the leader, or null if none is known. */
+    public @Nullable ReplicaId leader() {
+        return leader;
+    }
+
+    /** Returns the fault that halted the replica, or null until it may be reported. */
+    public @Nullable Fault fault() {
+        return fault;
+    }
+
+    /** Returns whether the core has no change of role, term or leader left to announce. */
+    public boolean matches(RaftCore core) {
+        return role == core.role() && term == core.term() && Objects.equals(leader, core.leader());
+    }
+}

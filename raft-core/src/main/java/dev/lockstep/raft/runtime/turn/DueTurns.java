@@ -1,0 +1,80 @@
+package dev.lockstep.raft.runtime.turn;
+
+import dev.lockstep.raft.runtime.loop.TaskLists;
+import dev.lockstep.raft.spi.Clock;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Runs the turns of a core loop's batch, and tells whether that loop is busy. Confined to it. */
+public final class DueTurns {
+    /**
+     * From this many writing groups in one batch, their messages and wake-ups are worth merging.
+     */
+    public static final int MANY_GROUPS = 32;
+
+    /** How long a batch with many writes counts, because small batches come between large ones. */
+    private static final long BUSY_NANOS = 25_000_000;
+
+    final TaskLists<GroupTurn.Task> tasks = new TaskLists<>();
+    private final List<GroupTurn> due = new ArrayList<>();
+
+    /** Storing what was read keeps the JIT compiler from removing the reads. */
+    @SuppressWarnings("UnusedVariable")
+    private long prefetched;
+
+    private int writesInBatch;
+    private long busyUntilNanos = Long.MIN_VALUE;
+
+    void add(GroupTurn turn) {
+        due.add(turn);
+    }
+
+    boolean isEmpty() {
+        return due.isEmpty();
+    }
+
+    void countWrite(long nowNanos) {
+        if (++writesInBatch >= MANY_GROUPS) {
+            busyUntilNanos = nowNanos + BUSY_NANOS;
+        }
+    }
+
+    /** Returns whether many groups have just written in one batch. Heartbeats do not count. */
+    public boolean isBusy(long nowNanos) {
+        return nowNanos < busyUntilNanos;
+    }
+
+    /** Runs the turns, including those that become due meanwhile, and returns their number. */
+    int runAll(Clock clock) {
+        boolean isCrowded = due.size() >= MANY_GROUPS && isBusy(clock.nanoTime());
+        for (int from = 0, until; from < due.size(); from = until) {
+            until = Math.min(due.size(), from + (isCrowded ? MANY_GROUPS : 1));
+            runTurns(from, until, isCrowded);
+        }
+        int count = due.size();
+        due.clear();
+        writesInBatch = 0;
+        return count;
+    }
+
+    /**
+     * Runs a few turns together. Their objects are loaded first, so that the cache misses overlap.
+     * The code of their tasks then fits the instruction cache, and so does that of their drains.
+     */
+    private void runTurns(int from, int until, boolean prefetches) {
+        for (int pass = 0; prefetches && pass < WorkingSet.PASSES; pass++) {
+            for (int i = from; i < until; i++) {
+                prefetched += due.get(i).prefetch(pass);
+            }
+        }
+        for (int i = from; i < until; i++) {
+            due.get(i).runTasks();
+        }
+        for (int i = from; i < until; i++) {
+            due.get(i).drainEffects();
+            if (prefetches) {
+                due.get(i).listWorkingSet();
+            }
+        }
+    }
+}

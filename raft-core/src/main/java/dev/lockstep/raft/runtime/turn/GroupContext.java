@@ -1,0 +1,192 @@
+package dev.lockstep.raft.runtime.turn;
+
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.runtime.loop.Callbacks;
+import dev.lockstep.raft.runtime.monitor.GroupLogger;
+import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.monitor.ProposalMeter;
+import dev.lockstep.raft.runtime.options.OptionsSource;
+import dev.lockstep.raft.runtime.queue.ApplyQueue;
+import dev.lockstep.raft.runtime.request.PendingCall;
+import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.EventLoop;
+import dev.lockstep.raft.spi.RaftMetrics;
+import java.util.concurrent.atomic.AtomicLongFieldUpdater;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a group's callers and the parts of its replica share: its ID, threads, view, logger and
+ * request IDs, and whether it is closing. It exists before the replica opens, and does not keep a
+ * closed one reachable. Thread-safe unless noted.
+ */
+public final class GroupContext implements PendingCall.Group, OptionsSource {
+    private static final AtomicLongFieldUpdater<GroupContext> LAST_ID =
+            AtomicLongFieldUpdater.newUpdater(GroupContext.class, "lastId");
+
+    private final GroupId group;
+    private final CoreLoop loop;
+    private final GroupTurn turn;
+    private final ApplyQueue applyQueue;
+    private final Callbacks callbacks;
+    private final boolean appliesKeepAlives;
+    private final GroupView view = new GroupView();
+    private final GroupLogger log;
+    private volatile RaftOptions options;
+    private volatile @Nullable NotDone refusal;
+    private volatile boolean closing;
+
+    @SuppressWarnings("unused") // read through LAST_ID
+    private volatile long lastId;
+
+    /** Null until it is needed. Confined to the core loop. */
+    private @Nullable GroupTimers timers;
+
+    /**
+     * Creates the context. {@code firstId} must be random, to avoid reusing IDs after a restart.
+     */
+    public GroupContext(
+            GroupId group,
+            CoreLoop loop,
+            RaftOptions options,
+            ApplyQueue applyQueue,
+            Callbacks callbacks,
+            boolean appliesKeepAlives,
+            long firstId) {
+        this.group = group;
+        this.loop = loop;
+        this.log = loop.log(group, view);
+        this.turn = new GroupTurn(loop, log);
+        this.options = options;
+        this.applyQueue = applyQueue;
+        this.callbacks = callbacks;
+        this.appliesKeepAlives = appliesKeepAlives;
+        this.lastId = firstId;
+    }
+
+    @Override
+    public GroupId group() {
+        return group;
+    }
+
+    @Override
+    public GroupView view() {
+        return view;
+    }
+
+    @Override
+    public GroupLogger log() {
+        return log;
+    }
+
+    public Clock clock() {
+        return loop.clock();
+    }
+
+    // ---- threads ----
+
+    /** Returns the loop that owns this group's core. */
+    @Override
+    public CoreLoop coreLoop() {
+        return loop;
+    }
+
+    public GroupTurn turn() {
+        return turn;
+    }
+
+    public ApplyQueue applyQueue() {
+        return applyQueue;
+    }
+
+    @Override
+    public boolean inApplyQueue() {
+        return applyQueue.isRunningOnCurrentThread();
+    }
+
+    @Override
+    public boolean appliesKeepAlives() {
+        return appliesKeepAlives;
+    }
+
+    @Override
+    public Callbacks callbacks() {
+        return callbacks;
+    }
+
+    /** Sets a timer that ends when the replica opens or stops. Called on the core loop. */
+    public EventLoop.Cancellation afterUnlessStopped(long delayNanos, Runnable task) {
+        if (timers == null) {
+            timers = new GroupTimers(loop);
+        }
+        return timers.after(delayNanos, task);
+    }
+
+    /** Cancels the timers of {@link #afterUnlessStopped}. Called on the core loop. */
+    public void cancelTimers() {
+        if (timers != null) {
+            timers.cancelAll();
+            timers = null;
+        }
+    }
+
+    // ---- requests ----
+
+    /** Returns the options for new requests. The replica has {@link CoreDriver#options}. */
+    @Override
+    public RaftOptions options() {
+        return options;
+    }
+
+    public void changeOptions(RaftOptions next) {
+        options = next;
+    }
+
+    public long nextId() {
+        return LAST_ID.incrementAndGet(this);
+    }
+
+    /** Returns the deadline for a request made now. */
+    public long deadlineNanos() {
+        return loop.clock().nanoTime() + options.proposalTimeout().toNanos();
+    }
+
+    /** Returns a meter for a proposal that starts now, or null if the host has no metrics. */
+    public @Nullable ProposalMeter meter() {
+        RaftMetrics metrics = loop.metrics();
+        return metrics == RaftMetrics.NONE
+                ? null
+                : new ProposalMeter(group, loop.clock(), metrics, loop.clock().nanoTime());
+    }
+
+    /** Counts the refusal of a proposal, if there is one, and returns it. */
+    public @Nullable NotDone counted(@Nullable NotDone cause) {
+        if (cause != null) {
+            loop.metrics().proposalRefused(group, cause.reason());
+        }
+        return cause;
+    }
+
+    // ---- closing ----
+
+    /** Returns the error for new requests, or null while they are accepted. */
+    public @Nullable NotDone refusal() {
+        return refusal;
+    }
+
+    public void refuseRequests(NotDone cause) {
+        refusal = cause;
+    }
+
+    public boolean isClosing() {
+        return closing;
+    }
+
+    /** Marks the group as closing, and returns whether it was not yet. */
+    public synchronized boolean startClosing() {
+        boolean first = !closing;
+        closing = true;
+        return first;
+    }
+}
