@@ -7,6 +7,7 @@ import static dev.lockstep.raft.config.Values.intBytes;
 import static dev.lockstep.raft.config.Values.integer;
 import static dev.lockstep.raft.config.Values.list;
 import static dev.lockstep.raft.config.Values.longBytes;
+import static dev.lockstep.raft.runtime.options.OptionText.isAuto;
 
 import dev.lockstep.raft.backup.ScheduledBackups;
 import dev.lockstep.raft.client.ClientServer;
@@ -14,6 +15,7 @@ import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.AutopilotOptions;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.runtime.options.GroupKey;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.transport.netty.NettyOptions;
@@ -24,43 +26,8 @@ import java.util.stream.Stream;
 
 /** Every configuration key, and what it sets. */
 final class Keys {
-    /** Applied in order: the election timeout also sets a default heartbeat interval. */
     static final List<Key<RaftOptions.Builder>> RAFT =
-            List.of(
-                    key("election-timeout", (b, v) -> b.electionTimeout(duration(v))),
-                    key("heartbeat-interval", (b, v) -> b.heartbeatInterval(duration(v))),
-                    key("proposal-timeout", (b, v) -> b.proposalTimeout(duration(v))),
-                    key("max-payload-bytes", (b, v) -> b.maxPayloadBytes(intBytes(v))),
-                    key("max-append-bytes", (b, v) -> b.maxAppendBytes(intBytes(v))),
-                    key("max-inflight-messages", (b, v) -> b.maxInflightMessages(integer(v))),
-                    key("max-inflight-bytes", (b, v) -> b.maxInflightBytes(intBytes(v))),
-                    key("max-uncommitted-bytes", (b, v) -> b.maxUncommittedBytes(intBytes(v))),
-                    key("max-unapplied-bytes", (b, v) -> b.maxUnappliedBytes(intBytes(v))),
-                    key("max-applying-bytes", (b, v) -> b.maxApplyingBytes(intBytes(v))),
-                    key("cache-bytes", (b, v) -> b.cacheBytes(intBytes(v))),
-                    key("host-cache-bytes", (b, v) -> b.hostCacheBytes(intBytes(v))),
-                    key("max-pending-bytes", (b, v) -> b.maxPendingBytes(intBytes(v))),
-                    key("host-pending-bytes", (b, v) -> b.hostPendingBytes(intBytes(v))),
-                    key(
-                            "snapshot-bytes",
-                            (b, v) ->
-                                    b.snapshotBytes(
-                                            isAuto(v)
-                                                    ? RaftOptions.AUTO_SNAPSHOT_BYTES
-                                                    : intBytes(v))),
-                    key("snapshot-entries", (b, v) -> b.snapshotEntries(integer(v))),
-                    key("kept-log-bytes", (b, v) -> b.keptLogBytes(intBytes(v))),
-                    key("snapshot-chunk-bytes", (b, v) -> b.snapshotChunkBytes(intBytes(v))),
-                    key("snapshot-compression", (b, v) -> b.snapshotCompression(bool(v))),
-                    key("snapshots-from-followers", (b, v) -> b.snapshotsFromFollowers(bool(v))),
-                    key("session-timeout", (b, v) -> b.sessionTimeout(duration(v))),
-                    key("max-sessions", (b, v) -> b.maxSessions(integer(v))),
-                    key("max-session-answers", (b, v) -> b.maxSessionAnswers(integer(v))),
-                    key("compare-state-every", (b, v) -> b.compareStateEvery(integer(v))),
-                    key("lease-reads", (b, v) -> b.leaseReads(bool(v))),
-                    key("clock-drift-ppm", (b, v) -> b.clockDriftPpm(integer(v))),
-                    key("sleep-after", (b, v) -> b.sleepAfter(duration(v))),
-                    key("election-priority", (b, v) -> b.electionPriority(integer(v))));
+            GroupKey.ALL.stream().map(Keys::key).toList();
 
     static final List<Key<RaftHost.Builder>> HOST =
             List.of(
@@ -228,12 +195,17 @@ final class Keys {
 
     private Keys() {}
 
-    private static boolean isAuto(Object value) {
-        return Values.text(value).equalsIgnoreCase("auto");
-    }
-
     private static <T> Key<T> key(String name, BiFunction<T, Object, T> setter) {
         return new Key<>(name, setter);
+    }
+
+    private static Key<RaftOptions.Builder> key(GroupKey option) {
+        return key(
+                option.name(),
+                (builder, value) -> {
+                    option.setter().accept(builder, value);
+                    return builder;
+                });
     }
 
     private static <T> List<String> names(List<Key<T>> keys) {

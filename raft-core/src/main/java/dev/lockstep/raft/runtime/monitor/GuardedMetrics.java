@@ -9,6 +9,7 @@ import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.spi.RaftMetrics;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 
 /**
@@ -49,6 +50,16 @@ public final class GuardedMetrics implements RaftMetrics {
                             + "ignored and not logged",
                     metrics.getClass().getName(),
                     e);
+        }
+    }
+
+    /** Makes a rare call. The calls of every write are spelled out, because this allocates. */
+    private void call(Consumer<RaftMetrics> call) {
+        call.accept(earlier);
+        try {
+            call.accept(metrics);
+        } catch (Throwable e) {
+            threw(e);
         }
     }
 
@@ -134,12 +145,7 @@ public final class GuardedMetrics implements RaftMetrics {
 
     @Override
     public void proposalUnknown(GroupId group) {
-        earlier.proposalUnknown(group);
-        try {
-            metrics.proposalUnknown(group);
-        } catch (Throwable e) {
-            threw(e);
-        }
+        call(each -> each.proposalUnknown(group));
     }
 
     @Override
@@ -154,171 +160,86 @@ public final class GuardedMetrics implements RaftMetrics {
 
     @Override
     public void snapshotSent(GroupId group, NodeId peer, long bytes) {
-        earlier.snapshotSent(group, peer, bytes);
-        try {
-            metrics.snapshotSent(group, peer, bytes);
-        } catch (Throwable e) {
-            threw(e);
-        }
+        call(each -> each.snapshotSent(group, peer, bytes));
     }
 
     @Override
     public void snapshotTaken(GroupId group) {
-        earlier.snapshotTaken(group);
-        try {
-            metrics.snapshotTaken(group);
-        } catch (Throwable e) {
-            threw(e);
-        }
+        call(each -> each.snapshotTaken(group));
     }
 
     @Override
     public void snapshotFailed(GroupId group) {
-        earlier.snapshotFailed(group);
-        try {
-            metrics.snapshotFailed(group);
-        } catch (Throwable e) {
-            threw(e);
-        }
+        call(each -> each.snapshotFailed(group));
     }
 
     @Override
     public void snapshotInstalled(GroupId group) {
-        earlier.snapshotInstalled(group);
-        try {
-            metrics.snapshotInstalled(group);
-        } catch (Throwable e) {
-            threw(e);
-        }
+        call(each -> each.snapshotInstalled(group));
     }
 
     @Override
     public void electionBegun(GroupId group) {
-        earlier.electionBegun(group);
-        try {
-            metrics.electionBegun(group);
-        } catch (Throwable e) {
-            threw(e);
-        }
+        call(each -> each.electionBegun(group));
     }
 
     @Override
     public void leadershipChanged(GroupId group, boolean here) {
-        earlier.leadershipChanged(group, here);
-        try {
-            metrics.leadershipChanged(group, here);
-        } catch (Throwable e) {
-            threw(e);
-        }
+        call(each -> each.leadershipChanged(group, here));
     }
 
     @Override
     public void lockWaited(GroupId group, String kind, boolean acquired, long nanos) {
-        earlier.lockWaited(group, kind, acquired, nanos);
-        try {
-            metrics.lockWaited(group, kind, acquired, nanos);
-        } catch (Throwable e) {
-            threw(e);
-        }
+        call(each -> each.lockWaited(group, kind, acquired, nanos));
     }
 
     @Override
     public void coordinationStarted(GroupId group) {
-        earlier.coordinationStarted(group);
-        try {
-            metrics.coordinationStarted(group);
-        } catch (Throwable e) {
-            threw(e);
-        }
+        call(each -> each.coordinationStarted(group));
     }
 
     @Override
     public void leaseLost(GroupId group) {
-        earlier.leaseLost(group);
-        try {
-            metrics.leaseLost(group);
-        } catch (Throwable e) {
-            threw(e);
-        }
+        call(each -> each.leaseLost(group));
     }
 
     @Override
     public void leaseExpired(GroupId group) {
-        earlier.leaseExpired(group);
-        try {
-            metrics.leaseExpired(group);
-        } catch (Throwable e) {
-            threw(e);
-        }
+        call(each -> each.leaseExpired(group));
     }
 
     @Override
     public void faulted(Fault.Code code) {
-        earlier.faulted(code);
-        try {
-            metrics.faulted(code);
-        } catch (Throwable e) {
-            threw(e);
-        }
+        call(each -> each.faulted(code));
     }
 
     @Override
     public void peerRefused(Fault.Code code) {
-        earlier.peerRefused(code);
-        try {
-            metrics.peerRefused(code);
-        } catch (Throwable e) {
-            threw(e);
-        }
+        call(each -> each.peerRefused(code));
     }
 
     @Override
     public void loopStalled(String loop) {
-        earlier.loopStalled(loop);
-        try {
-            metrics.loopStalled(loop);
-        } catch (Throwable e) {
-            threw(e);
-        }
+        call(each -> each.loopStalled(loop));
     }
 
     @Override
     public void groupOpened(GroupId group) {
-        earlier.groupOpened(group);
-        try {
-            metrics.groupOpened(group);
-        } catch (Throwable e) {
-            threw(e);
-        }
+        call(each -> each.groupOpened(group));
     }
 
     @Override
     public void membersChanged(GroupId group, Set<NodeId> nodes) {
-        earlier.membersChanged(group, nodes);
-        try {
-            metrics.membersChanged(group, nodes);
-        } catch (Throwable e) {
-            threw(e);
-        }
+        call(each -> each.membersChanged(group, nodes));
     }
 
     @Override
     public void groupClosed(GroupId group) {
-        earlier.groupClosed(group);
-        try {
-            metrics.groupClosed(group);
-        } catch (Throwable e) {
-            threw(e);
-        }
+        call(each -> each.groupClosed(group));
     }
 
     @Override
     public void hostClosed() {
-        earlier.hostClosed();
-        try {
-            metrics.hostClosed();
-        } catch (Throwable e) {
-            threw(e);
-        }
+        call(each -> each.hostClosed());
     }
 }

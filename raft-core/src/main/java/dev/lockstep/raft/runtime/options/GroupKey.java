@@ -17,104 +17,145 @@ import org.jspecify.annotations.Nullable;
 /**
  * The configuration key of one of the {@link RaftOptions}.
  *
- * @param setter null if the option cannot change at run time, because peers, buffers or replicated
- *     state depend on it
+ * @param isChangeable false if the option cannot change at run time, because peers, buffers or
+ *     replicated state depend on it
  */
 public record GroupKey(
         String name,
         Function<RaftOptions, String> getter,
-        @Nullable BiConsumer<RaftOptions.Builder, String> setter) {
+        BiConsumer<RaftOptions.Builder, Object> setter,
+        boolean isChangeable) {
     /**
      * Applied in order, because the election timeout's setter overwrites the heartbeat interval.
      */
     public static final List<GroupKey> ALL =
             List.of(
-                    new GroupKey(
+                    changeable(
                             "election-timeout",
                             o -> ofDuration(o.electionTimeout()),
                             (b, v) -> b.electionTimeout(duration(v))),
-                    new GroupKey(
+                    changeable(
                             "heartbeat-interval",
                             o -> ofDuration(o.heartbeatInterval()),
                             (b, v) -> b.heartbeatInterval(duration(v))),
-                    new GroupKey(
+                    changeable(
                             "election-priority",
                             o -> String.valueOf(o.electionPriority()),
                             (b, v) -> b.electionPriority(integer(v))),
-                    new GroupKey(
+                    changeable(
                             "proposal-timeout",
                             o -> ofDuration(o.proposalTimeout()),
                             (b, v) -> b.proposalTimeout(duration(v))),
-                    new GroupKey("max-payload-bytes", o -> ofBytes(o.maxPayloadBytes()), null),
-                    new GroupKey("max-append-bytes", o -> ofBytes(o.maxAppendBytes()), null),
-                    new GroupKey(
+                    fixed(
+                            "max-payload-bytes",
+                            o -> ofBytes(o.maxPayloadBytes()),
+                            (b, v) -> b.maxPayloadBytes(intBytes(v))),
+                    fixed(
+                            "max-append-bytes",
+                            o -> ofBytes(o.maxAppendBytes()),
+                            (b, v) -> b.maxAppendBytes(intBytes(v))),
+                    fixed(
                             "max-inflight-messages",
                             o -> String.valueOf(o.maxInflightMessages()),
-                            null),
-                    new GroupKey(
+                            (b, v) -> b.maxInflightMessages(integer(v))),
+                    changeable(
                             "max-inflight-bytes",
                             o -> ofBytes(o.maxInflightBytes()),
                             (b, v) -> b.maxInflightBytes(intBytes(v))),
-                    new GroupKey(
+                    changeable(
                             "max-uncommitted-bytes",
                             o -> ofBytes(o.maxUncommittedBytes()),
                             (b, v) -> b.maxUncommittedBytes(intBytes(v))),
-                    new GroupKey(
+                    changeable(
                             "max-unapplied-bytes",
                             o -> ofBytes(o.maxUnappliedBytes()),
                             (b, v) -> b.maxUnappliedBytes(intBytes(v))),
-                    new GroupKey("max-applying-bytes", o -> ofBytes(o.maxApplyingBytes()), null),
-                    new GroupKey(
+                    fixed(
+                            "max-applying-bytes",
+                            o -> ofBytes(o.maxApplyingBytes()),
+                            (b, v) -> b.maxApplyingBytes(intBytes(v))),
+                    changeable(
                             "max-pending-bytes",
                             o -> ofBytes(o.maxPendingBytes()),
                             (b, v) -> b.maxPendingBytes(intBytes(v))),
-                    new GroupKey(
+                    changeable(
                             "cache-bytes",
                             o -> ofBytes(o.cacheBytes()),
                             (b, v) -> b.cacheBytes(intBytes(v))),
-                    new GroupKey("host-cache-bytes", o -> ofBytes(o.hostCacheBytes()), null),
-                    new GroupKey("host-pending-bytes", o -> ofBytes(o.hostPendingBytes()), null),
-                    new GroupKey(
+                    fixed(
+                            "host-cache-bytes",
+                            o -> ofBytes(o.hostCacheBytes()),
+                            (b, v) -> b.hostCacheBytes(intBytes(v))),
+                    fixed(
+                            "host-pending-bytes",
+                            o -> ofBytes(o.hostPendingBytes()),
+                            (b, v) -> b.hostPendingBytes(intBytes(v))),
+                    changeable(
                             "snapshot-bytes",
                             o -> ofSnapshotBytes(o.snapshotBytes()),
                             (b, v) -> b.snapshotBytes(snapshotBytes(v))),
-                    new GroupKey(
+                    changeable(
                             "snapshot-entries",
                             o -> String.valueOf(o.snapshotEntries()),
                             (b, v) -> b.snapshotEntries(integer(v))),
-                    new GroupKey("kept-log-bytes", o -> ofBytes(o.keptLogBytes()), null),
-                    new GroupKey(
-                            "snapshot-chunk-bytes", o -> ofBytes(o.snapshotChunkBytes()), null),
-                    new GroupKey(
+                    fixed(
+                            "kept-log-bytes",
+                            o -> ofBytes(o.keptLogBytes()),
+                            (b, v) -> b.keptLogBytes(intBytes(v))),
+                    fixed(
+                            "snapshot-chunk-bytes",
+                            o -> ofBytes(o.snapshotChunkBytes()),
+                            (b, v) -> b.snapshotChunkBytes(intBytes(v))),
+                    fixed(
                             "snapshots-from-followers",
                             o -> String.valueOf(o.snapshotsFromFollowers()),
-                            null),
-                    new GroupKey(
+                            (b, v) -> b.snapshotsFromFollowers(bool(v))),
+                    changeable(
                             "snapshot-compression",
                             o -> String.valueOf(o.snapshotCompression()),
                             (b, v) -> b.snapshotCompression(bool(v))),
-                    new GroupKey("session-timeout", o -> ofDuration(o.sessionTimeout()), null),
-                    new GroupKey("max-sessions", o -> String.valueOf(o.maxSessions()), null),
-                    new GroupKey(
+                    fixed(
+                            "session-timeout",
+                            o -> ofDuration(o.sessionTimeout()),
+                            (b, v) -> b.sessionTimeout(duration(v))),
+                    fixed(
+                            "max-sessions",
+                            o -> String.valueOf(o.maxSessions()),
+                            (b, v) -> b.maxSessions(integer(v))),
+                    fixed(
                             "max-session-answers",
                             o -> String.valueOf(o.maxSessionAnswers()),
-                            null),
-                    new GroupKey(
+                            (b, v) -> b.maxSessionAnswers(integer(v))),
+                    fixed(
                             "compare-state-every",
                             o -> String.valueOf(o.compareStateEvery()),
-                            null),
-                    new GroupKey(
+                            (b, v) -> b.compareStateEvery(integer(v))),
+                    changeable(
                             "lease-reads",
                             o -> String.valueOf(o.leaseReads()),
                             (b, v) -> b.leaseReads(bool(v))),
-                    new GroupKey(
+                    changeable(
                             "clock-drift-ppm",
                             o -> String.valueOf(o.clockDriftPpm()),
                             (b, v) -> b.clockDriftPpm(integer(v))),
-                    new GroupKey(
+                    changeable(
                             "sleep-after",
                             o -> ofDuration(o.sleepAfter()),
                             (b, v) -> b.sleepAfter(duration(v))));
+
+    private static GroupKey changeable(
+            String name,
+            Function<RaftOptions, String> getter,
+            BiConsumer<RaftOptions.Builder, Object> setter) {
+        return new GroupKey(name, getter, setter, true);
+    }
+
+    private static GroupKey fixed(
+            String name,
+            Function<RaftOptions, String> getter,
+            BiConsumer<RaftOptions.Builder, Object> setter) {
+        return new GroupKey(name, getter, setter, false);
+    }
 
     static @Nullable GroupKey named(String name) {
         return ALL.stream().filter(key -> key.name.equals(name)).findFirst().orElse(null);
@@ -129,7 +170,7 @@ public record GroupKey(
         return bytes == RaftOptions.AUTO_SNAPSHOT_BYTES ? "auto" : ofBytes(bytes);
     }
 
-    private static int snapshotBytes(String text) {
+    private static int snapshotBytes(Object text) {
         return isAuto(text) ? RaftOptions.AUTO_SNAPSHOT_BYTES : intBytes(text);
     }
 }

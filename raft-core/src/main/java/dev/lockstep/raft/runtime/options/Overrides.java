@@ -12,7 +12,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,9 +38,7 @@ public final class Overrides {
     /** Returns the keys that can be set for the host. */
     public static List<String> changeableKeys() {
         List<String> keys = new ArrayList<>(List.of(MEMORY, SNAPSHOT_RATE));
-        GroupKey.ALL.stream()
-                .filter(key -> key.setter() != null)
-                .forEach(key -> keys.add(key.name()));
+        GroupKey.ALL.stream().filter(GroupKey::isChangeable).forEach(key -> keys.add(key.name()));
         Collections.sort(keys);
         return keys;
     }
@@ -103,7 +100,7 @@ public final class Overrides {
                 throw new IllegalArgumentException("the value is too long");
             }
             GroupKey option = GroupKey.named(optionOf(key));
-            if (option != null && option.setter() != null) {
+            if (option != null && option.isChangeable()) {
                 option.setter().accept(RaftOptions.defaults().with(), value);
             } else if (key.equals(MEMORY) && memoryBytes(value) < MemoryBudget.MIN_LIMIT_BYTES) {
                 throw new IllegalArgumentException("the budget must be at least 1 MiB");
@@ -173,19 +170,19 @@ public final class Overrides {
         }
         RaftOptions.Builder builder = own.with();
         for (GroupKey key : GroupKey.ALL) {
-            BiConsumer<RaftOptions.Builder, String> setter = key.setter();
-            if (setter != null) {
+            if (key.isChangeable()) {
                 String configured = key.in(own);
                 String value =
                         configured.equals(key.in(host))
                                 ? values.getOrDefault(key.name(), configured)
                                 : configured;
-                setter.accept(
-                        builder,
-                        group == null
-                                ? value
-                                : values.getOrDefault(
-                                        GROUPS + group.name() + "." + key.name(), value));
+                key.setter()
+                        .accept(
+                                builder,
+                                group == null
+                                        ? value
+                                        : values.getOrDefault(
+                                                GROUPS + group.name() + "." + key.name(), value));
             }
         }
         return builder.build();
