@@ -55,7 +55,6 @@ class PackageStructureTest {
                 files.putAll(filesOfUnexportedPackages(module.resolve("src/main/java")));
             }
         }
-        files.keySet().removeIf(name -> name.startsWith("dev.lockstep.raft.runtime"));
 
         assertThat(files)
                 .containsKeys("dev.lockstep.raft.cli", "dev.lockstep.raft.transport.netty.tls")

@@ -87,15 +87,15 @@ class WorkingSetTest {
 
     @Test
     void quiescentReplicaKeepsNoSet() {
-        assertThat(replicas).anyMatch(WorkingSetTest::hasSet);
+        assertThat(replicas).anyMatch(this::hasSet);
 
         hosts.runUntil(() -> replicas.stream().allMatch(each -> each.core().isQuiescent()));
         hosts.settle();
 
-        assertThat(replicas).noneMatch(WorkingSetTest::hasSet);
+        assertThat(replicas).noneMatch(this::hasSet);
     }
 
-    private static boolean hasSet(Replica replica) {
-        return replica.context().turn().prefetch(0) > 0;
+    private boolean hasSet(Replica replica) {
+        return hosts.handleOf(replica).context().turn().prefetch(0) > 0;
     }
 }
