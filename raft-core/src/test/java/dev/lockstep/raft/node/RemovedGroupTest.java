@@ -162,7 +162,7 @@ class RemovedGroupTest {
                 get(host.removeThoughMember(name));
             }
         }
-        Object remembered = field(field(host, "runtime"), "placement");
+        Object remembered = field(host.runtime, "placement");
         await().until(() -> ((Map<?, ?>) field(remembered, "assignments")).isEmpty());
     }
 

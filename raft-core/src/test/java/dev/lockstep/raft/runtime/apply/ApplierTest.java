@@ -78,6 +78,8 @@ class ApplierTest {
                     return nowNanos / 1_000_000;
                 }
             };
+    private final ApplyLoops loops =
+            new ApplyLoops(name -> loop, 1, new QueryLoops(name -> loop, 1), clock);
     private final ApplyQueue queue = newQueue();
     private final Applier applier = applier(faults::add);
 
@@ -86,7 +88,7 @@ class ApplierTest {
     }
 
     private ApplyQueue newQueue() {
-        return new ApplyLoops(name -> loop, 1, new QueryLoops(name -> loop, 1), clock).queue(GROUP);
+        return loops.queue(GROUP);
     }
 
     private Applier applier(Consumer<Fault> failed) {
