@@ -1,6 +1,7 @@
 package dev.lockstep.raft.node;
 
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -15,6 +16,13 @@ import org.jspecify.annotations.Nullable;
 final class MemoryNetwork {
     private final Map<NodeId, Transport.Receiver> hosts = new ConcurrentHashMap<>();
     private final Set<NodeId> cut = ConcurrentHashMap.newKeySet();
+
+    private final Map<NodeId, Set<ReplicaId>> heard = new ConcurrentHashMap<>();
+
+    /** Returns the replicas whose messages a host has received. */
+    Set<ReplicaId> heardBy(String node) {
+        return Set.copyOf(heard.getOrDefault(NodeId.of(node), Set.of()));
+    }
 
     /** Nothing reaches or leaves that host until {@link #join}. */
     void cut(NodeId node) {
@@ -53,6 +61,8 @@ final class MemoryNetwork {
                 }
                 if (!cut.contains(to) && !cut.contains(self)) {
                     receiver.received(envelope);
+                    heard.computeIfAbsent(to, node -> ConcurrentHashMap.newKeySet())
+                            .add(envelope.from());
                 }
                 return true;
             }

@@ -11,6 +11,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.StoredReplica;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
@@ -62,7 +64,11 @@ class RemovedGroupTest {
         assertThat(cluster.disk(other).snapshots.list(ThreeHosts.GROUP)).isEmpty();
 
         SumMachine again = new SumMachine();
+        String leaderNode = leader.status().node().value();
+        Set<ReplicaId> before = cluster.network.heardBy(leaderNode);
         cluster.open(other, again);
+        // Until it hears from the new replica, the leader would add the removed one again.
+        await().until(() -> !before.containsAll(cluster.network.heardBy(leaderNode)));
         await().until(() -> get(leader.report()).peers().size() == 1);
         get(leader.changeMembers(MembershipChange.builder().addVoter(other).build()));
         assertThat(cluster.sumOn(other)).isEqualTo(3);
