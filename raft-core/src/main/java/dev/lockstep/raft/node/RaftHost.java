@@ -31,6 +31,13 @@ import org.jspecify.annotations.Nullable;
  * One node of a cluster: a transport, a log, and the local replicas of any number of Raft groups.
  * Create a host with {@link #builder}, then {@link #open(String, StateMachine) open} its groups.
  *
+ * <pre>{@code
+ * RaftHost host = RaftHost.builder()
+ *         .cluster("orders").node("n1").peers("n1=a:7100", "n2=b:7100", "n3=c:7100")
+ *         .storage(storage).transport(transport).start();
+ * RaftGroup group = host.open("orders", new OrdersMachine());
+ * }</pre>
+ *
  * <p>{@link HostOperations} has the methods that monitor and operate it. This class is thread-safe.
  */
 public final class RaftHost extends HostOperations implements AutoCloseable {
@@ -227,7 +234,7 @@ public final class RaftHost extends HostOperations implements AutoCloseable {
      */
     public void close(Duration timeout) throws IOException {
         shutdown.close(runtime, timeout);
-        JdkCaches.evictRecordTypes();
+        JdkCaches.evictRecordTypes(); // or they could keep this library's class loader
     }
 
     private RaftGroup groupOf(GroupHandle handle) {

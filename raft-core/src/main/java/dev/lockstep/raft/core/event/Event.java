@@ -107,7 +107,10 @@ public sealed interface Event {
     /** A leader is to ask the replicas to run their state hashers, unless it cannot append now. */
     record CompareStates() implements Event {}
 
-    /** Clients have proposals, which the host is about to append or forward as one batch. */
+    /**
+     * Starts a batch of proposals, and only supplies its time. The host then calls {@code
+     * RaftCore.propose} for each of them, or forwards them.
+     */
     record Proposing() implements Event {
         public static final Proposing INSTANCE = new Proposing();
     }

@@ -13,7 +13,8 @@ interface Duty {
      * Leadership#post}, and at least once per heartbeat unless the group is quiescent. A write
      * alone does not call it.
      *
-     * @return when to call it again, or {@link #NEVER}
+     * @return when to call it again, or {@link #NEVER}. A quiescent group gets a turn at that time,
+     *     and stays quiescent unless the duty proposes something
      */
     long run(long nowNanos);
 

@@ -30,11 +30,18 @@ public interface Leadership extends OptionsSource {
     /** Delivers an event to the core. */
     void step(Event event);
 
-    /** Proposes an entry that no client waits for, regardless of the limits on admission. */
+    /**
+     * Proposes an entry that no client waits for, regardless of the limits on admission. It is
+     * dropped unless it is appended in this term.
+     *
+     * @param kind a kind {@linkplain EntryKind#isForClients that clients propose}. The core appends
+     *     the others itself, when it is given an event with {@link #step}
+     */
     void propose(EntryKind kind, Payload payload);
 
     /**
-     * Proposes a command ahead of the clients' commands, regardless of the limits on admission.
+     * Proposes a command ahead of the clients' waiting commands, regardless of the limits on
+     * admission.
      *
      * @return null, or the refusal of an invalid command, in which case the completion is not
      *     called

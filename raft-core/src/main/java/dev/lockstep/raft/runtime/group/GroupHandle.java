@@ -205,7 +205,7 @@ public final class GroupHandle implements SessionGroup {
         if (stream != ForwardProposal.URGENT_STREAM) {
             proposal.relayed(stream, position, after);
         } else if (validator.isEssential(EntryKind.COMMAND, command)) {
-            proposal.relayed(stream, 0, 0);
+            proposal.urgent();
             call.bypassCallbackExecutor();
         }
         inbox.add(proposal);

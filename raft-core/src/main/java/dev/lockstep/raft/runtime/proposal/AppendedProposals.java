@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
 public final class AppendedProposals {
     private static final Proposal[] NONE = {};
 
-    private final Proposals proposals;
+    private final LocalProposals proposals;
 
     /** Not yet given to the state machine, by index. */
     private final ProposalQueue appended = new ProposalQueue();
 
     private final ProposalQueue applying = new ProposalQueue();
 
-    public AppendedProposals(Proposals proposals) {
+    public AppendedProposals(LocalProposals proposals) {
         this.proposals = proposals;
     }
 
@@ -103,7 +103,7 @@ public final class AppendedProposals {
     }
 
     /**
-     * Handles a snapshot that replaces the entries up to an index. Proposals in that range are
+     * Handles a snapshot that replaces the entries up to an index. LocalProposals in that range are
      * never applied here, so their outcome is unknown. A session's proposal is retried and finds
      * its result in the restored session.
      */
@@ -120,7 +120,9 @@ public final class AppendedProposals {
         }
     }
 
-    /** Handles lost leadership. Proposals after the commit index may or may not be committed. */
+    /**
+     * Handles lost leadership. LocalProposals after the commit index may or may not be committed.
+     */
     public void leadershipLost(long commitIndex) {
         while (!appended.isEmpty() && appended.last().appendedIndex > commitIndex) {
             Proposal lost = appended.last();

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * the core loop.
  */
 public final class Forwarder {
-    private final Proposals proposals;
+    private final LocalProposals proposals;
     private final ForwardedProposals forwarded;
     private final ProposalOrder order;
     private final RefusalCauses refusals;
@@ -29,7 +29,7 @@ public final class Forwarder {
     /** How long proposals are held for the next reply of a leader that is being replaced. */
     private final long holdNanos;
 
-    public Forwarder(Proposals proposals, RefusalCauses refusals, MessageSender network) {
+    public Forwarder(LocalProposals proposals, RefusalCauses refusals, MessageSender network) {
         this.proposals = proposals;
         this.forwarded = proposals.forwarded();
         this.order = proposals.order();
@@ -71,7 +71,7 @@ public final class Forwarder {
 
     /**
      * Handles the reply to a forwarded proposal. Ignores a late reply or one from the wrong
-     * replica. A result reaches its caller after the next {@link Proposals#deliverResults}.
+     * replica. A result reaches its caller after the next {@link LocalProposals#deliverResults}.
      *
      * @return whether the proposal was queued for a retry
      */

@@ -151,10 +151,18 @@ public final class Proposal {
         return earlierIds == null ? List.of() : earlierIds;
     }
 
-    /** Places it in a remote client's stream. Call this before it is submitted. */
+    /**
+     * Places it in a remote client's stream, or in this replica's if that is 0. Call this before it
+     * is submitted.
+     */
     public Proposal relayed(long stream, long position, long after) {
         place = stream == 0 ? null : new Place(stream, position, after, true);
         return this;
+    }
+
+    /** Lets it pass the waiting proposals. Call this before it is submitted. */
+    public Proposal urgent() {
+        return relayed(ForwardProposal.URGENT_STREAM, 0, 0);
     }
 
     /** Returns whether a session deduplicates it, so that it can safely be appended again. */

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class ProposalAppender {
     private final RaftCore core;
     private final ProposalMemory memory;
-    private final Proposals local;
+    private final LocalProposals local;
     private final AppendedProposals appended;
     private final RefusalCauses refusals;
 
@@ -31,7 +31,7 @@ final class ProposalAppender {
     ProposalAppender(
             RaftCore core,
             ProposalMemory memory,
-            Proposals local,
+            LocalProposals local,
             AppendedProposals appended,
             RefusalCauses refusals) {
         this.core = core;

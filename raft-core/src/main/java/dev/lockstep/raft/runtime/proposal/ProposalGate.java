@@ -24,9 +24,10 @@ import org.jspecify.annotations.Nullable;
  * {@link ApplyWindow} are held outside the log, where they can still be refused with a definite
  * outcome. Local and forwarded proposals form one queue in order of arrival.
  *
- * <p>Local proposals wait in {@link Proposals} until the drain calls {@link #offer}. A leader then
- * gives them to {@link ProposalAppender}, and a follower to {@link Forwarder}. Forwarded proposals
- * enter by {@link #receive} before the drain, and are appended at once unless they must be held.
+ * <p>Local proposals wait in {@link LocalProposals} until the drain calls {@link #offer}. A leader
+ * then gives them to {@link ProposalAppender}, and a follower to {@link Forwarder}. Forwarded
+ * proposals enter by {@link #receive} before the drain, and are appended at once unless they must
+ * be held.
  *
  * <p>The last proposal is refused as soon as the queue is expected to take too long. The first is
  * refused when its deadline is near, in case that estimate was missing or wrong. A forwarded
@@ -65,7 +66,7 @@ public final class ProposalGate {
     /** Null until this replica has led. */
     private @Nullable ApplyWindow window;
 
-    private final Proposals local;
+    private final LocalProposals local;
     private final ProposalMemory memory;
     private final HeldForwards forwards;
     private final ProposalAppender appender;
@@ -87,7 +88,7 @@ public final class ProposalGate {
             ProposalMemory memory,
             RaftOptions options,
             ApplyLoad load,
-            Proposals local,
+            LocalProposals local,
             AppendedProposals appended,
             Forwarder forwarder,
             RefusalCauses refusals,
@@ -157,7 +158,7 @@ public final class ProposalGate {
             return false;
         }
         while (local.hasUrgent()) {
-            if (!offer(local.firstUrgent(), nowNanos)) {
+            if (!offerOne(local.firstUrgent(), nowNanos)) {
                 return false;
             }
         }
@@ -170,7 +171,7 @@ public final class ProposalGate {
             return true;
         }
         while (local.isWaiting() && !awaitsResults()) {
-            if (!offer(local.firstWaiting(), nowNanos)) {
+            if (!offerOne(local.firstWaiting(), nowNanos)) {
                 return false;
             }
         }
@@ -180,7 +181,7 @@ public final class ProposalGate {
     private void appendBatch(long nowNanos) {
         while (held() > 0 && mayAppend(firstKind(), firstDeadlineNanos(), nowNanos)) {
             if (isFirstLocal()) {
-                offer(local.firstWaiting(), nowNanos);
+                offerOne(local.firstWaiting(), nowNanos);
             } else {
                 HeldForwards.Held first = forwards.removeFirst();
                 appender.append(first.from, first.message, first.after, first.reply, first.retries);
@@ -194,7 +195,7 @@ public final class ProposalGate {
     }
 
     /** Takes a waiting proposal from its queue, or returns false if it could not be sent. */
-    private boolean offer(Proposal proposal, long nowNanos) {
+    private boolean offerOne(Proposal proposal, long nowNanos) {
         if (!local.isStillWanted(proposal)) {
             return true;
         }

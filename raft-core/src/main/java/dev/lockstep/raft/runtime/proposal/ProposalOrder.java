@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps one replica's successful proposals in submission order. Confined to the core loop.
  *
- * <p>Proposals are offered in order, and an attempt is appended only in the term in which it was
- * made. Order can therefore break in two ways:
+ * <p>LocalProposals are offered in order, and an attempt is appended only in the term in which it
+ * was made. Order can therefore break in two ways:
  *
  * <ul>
  *   <li>A leader returns a proposal, and a later one is appended before the retry. To avoid this,

@@ -30,9 +30,9 @@ import dev.lockstep.raft.runtime.monitor.ReplicaMeter;
 import dev.lockstep.raft.runtime.monitor.StatusPublisher;
 import dev.lockstep.raft.runtime.proposal.AdmissionControl;
 import dev.lockstep.raft.runtime.proposal.AppendedProposals;
+import dev.lockstep.raft.runtime.proposal.LocalProposals;
 import dev.lockstep.raft.runtime.proposal.ProposalMemory;
 import dev.lockstep.raft.runtime.proposal.ProposalValidator;
-import dev.lockstep.raft.runtime.proposal.Proposals;
 import dev.lockstep.raft.runtime.request.RefusalCauses;
 import dev.lockstep.raft.runtime.snapshot.BackupRequest;
 import dev.lockstep.raft.runtime.snapshot.ReplicaSnapshots;
@@ -159,14 +159,14 @@ public final class Replica implements GroupTurn.Owner {
                 new ReplySender(
                         loop, context.callbacks().results(), turn, driver, core::term, sender);
         admin = new ReplicaAdmin(driver, context, sender, replies);
-        Proposals pending =
-                new Proposals(
+        LocalProposals local =
+                new LocalProposals(
                         options.heartbeatInterval().dividedBy(2),
                         options.electionTimeout(),
                         callers.admission().pendingBytes(),
                         context::nextId,
                         context.callbacks().resultBatches());
-        AppendedProposals appended = new AppendedProposals(pending);
+        AppendedProposals appended = new AppendedProposals(local);
         applyTracker = new ApplyTracker(driver, context, appended);
         applier =
                 new Applier(
@@ -210,7 +210,7 @@ public final class Replica implements GroupTurn.Owner {
                         callers.admission(),
                         callers.validator(),
                         pause,
-                        pending,
+                        local,
                         appended,
                         proposalMemory,
                         sender,

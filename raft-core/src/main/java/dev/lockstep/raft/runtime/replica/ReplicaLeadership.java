@@ -6,11 +6,14 @@ import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.duty.LeaderDuties;
 import dev.lockstep.raft.runtime.duty.Leadership;
+import dev.lockstep.raft.runtime.proposal.Proposal;
 import dev.lockstep.raft.runtime.request.Completion;
 import dev.lockstep.raft.runtime.turn.CoreDriver;
 import dev.lockstep.raft.runtime.turn.GroupContext;
@@ -79,12 +82,48 @@ final class ReplicaLeadership implements Leadership {
 
     @Override
     public void propose(EntryKind kind, Payload payload) {
-        proposals.proposeAsLeader(kind, payload);
+        if (!kind.isForClients()) {
+            throw new IllegalArgumentException("only the core appends entries of kind " + kind);
+        }
+        proposals.proposeOwn(
+                new Proposal(
+                        context.nextId(),
+                        kind,
+                        payload,
+                        new Unobserved(core(), core().term()),
+                        context.deadlineNanos()));
+    }
+
+    /** Ignores the outcome, and keeps a proposal from being retried after its term. */
+    private record Unobserved(RaftCore core, long term) implements Completion {
+        @Override
+        public boolean isAbandoned() {
+            return core.role() != Role.LEADER || core.term() != term;
+        }
+
+        @Override
+        public void done(long index, Payload result) {}
+
+        @Override
+        public void notDone(NotDone cause) {}
+
+        @Override
+        public void unknown(OutcomeUnknown cause) {}
     }
 
     @Override
     public @Nullable NotDone proposeCommand(Payload command, Completion completion) {
-        return proposals.proposeScheduled(command, completion);
+        NotDone refusal = proposals.refusalOf(command);
+        if (refusal == null) {
+            proposals.proposeOwn(
+                    new Proposal(
+                                    context.nextId(),
+                                    command.compact(),
+                                    completion,
+                                    context.deadlineNanos())
+                            .urgent());
+        }
+        return refusal;
     }
 
     @Override

@@ -3,7 +3,6 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.ProposalReply;
-import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
@@ -13,14 +12,12 @@ import dev.lockstep.raft.runtime.loop.MessageSender;
 import dev.lockstep.raft.runtime.proposal.AdmissionControl;
 import dev.lockstep.raft.runtime.proposal.AppendedProposals;
 import dev.lockstep.raft.runtime.proposal.Forwarder;
+import dev.lockstep.raft.runtime.proposal.LocalProposals;
 import dev.lockstep.raft.runtime.proposal.Proposal;
 import dev.lockstep.raft.runtime.proposal.ProposalGate;
 import dev.lockstep.raft.runtime.proposal.ProposalMemory;
 import dev.lockstep.raft.runtime.proposal.ProposalValidator;
-import dev.lockstep.raft.runtime.proposal.Proposals;
 import dev.lockstep.raft.runtime.proposal.ReplyGrace;
-import dev.lockstep.raft.runtime.request.Completion;
-import dev.lockstep.raft.runtime.request.ProposalCall;
 import dev.lockstep.raft.runtime.request.RefusalCauses;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyFields;
@@ -43,7 +40,7 @@ public final class ReplicaProposals {
     private final AdmissionControl admission;
     private final ProposalValidator validator;
     private final OfferPause pause;
-    private final Proposals proposals;
+    private final LocalProposals local;
     private final AppendedProposals appended;
     private final RefusalCauses refusals;
     private final Forwarder forwarder;
@@ -67,7 +64,7 @@ public final class ReplicaProposals {
             AdmissionControl admission,
             ProposalValidator validator,
             OfferPause pause,
-            Proposals proposals,
+            LocalProposals local,
             AppendedProposals appended,
             ProposalMemory memory,
             MessageSender network,
@@ -79,10 +76,10 @@ public final class ReplicaProposals {
         this.admission = admission;
         this.validator = validator;
         this.pause = pause;
-        this.proposals = proposals;
+        this.local = local;
         this.appended = appended;
         this.refusals = new RefusalCauses(admission::retryHint);
-        this.forwarder = new Forwarder(proposals, refusals, network);
+        this.forwarder = new Forwarder(local, refusals, network);
         this.gate =
                 new ProposalGate(
                         core,
@@ -90,7 +87,7 @@ public final class ReplicaProposals {
                         memory,
                         driver.options(),
                         context.applyQueue().load(),
-                        proposals,
+                        local,
                         appended,
                         forwarder,
                         refusals,
@@ -103,35 +100,22 @@ public final class ReplicaProposals {
     /** Queues a proposal for this turn's batch. */
     public void propose(Proposal proposal) {
         hasProposals = true;
-        proposals.add(proposal);
+        local.add(proposal);
     }
 
-    /** Proposes an entry that no client waits for, regardless of the limits on admission. */
-    void proposeAsLeader(EntryKind kind, Payload payload) {
+    /** Queues a proposal of the leader's own, regardless of the limits on admission. */
+    void proposeOwn(Proposal proposal) {
         if (!driver.isClosed()) {
-            Completion unobserved = new ProposalCall<>(context, (index, result) -> result, null);
-            Proposal proposal =
-                    new Proposal(
-                            context.nextId(), kind, payload, unobserved, context.deadlineNanos());
             admission.accept(proposal.weightBytes());
             propose(proposal);
         }
     }
 
-    /** Proposes a command that passes the queues. Returns its refusal, or null if it is valid. */
-    @Nullable NotDone proposeScheduled(Payload command, Completion completion) {
-        NotDone refusal = context.counted(validator.refusal(command, context.options()));
-        if (refusal == null) {
-            Proposal proposal =
-                    new Proposal(
-                            context.nextId(),
-                            command.compact(),
-                            completion,
-                            context.deadlineNanos());
-            admission.accept(proposal.weightBytes());
-            propose(proposal.relayed(ForwardProposal.URGENT_STREAM, 0, 0));
-        }
-        return refusal;
+    /**
+     * Returns and counts the refusal of a command that is too large or invalid, or returns null.
+     */
+    @Nullable NotDone refusalOf(Payload command) {
+        return context.counted(validator.refusal(command, context.options()));
     }
 
     // ---- messages from peers ----
@@ -189,7 +173,7 @@ public final class ReplicaProposals {
 
     /** Hands the results that the leader has returned in this turn to the completion loop. */
     void deliverResults() {
-        proposals.deliverResults();
+        local.deliverResults();
     }
 
     /** Fails or retries the requests whose deadlines have passed. */
@@ -212,8 +196,8 @@ public final class ReplicaProposals {
                 forwarder.expireReplies(now);
             }
         }
-        if (proposals.deadlineNanos() <= now) {
-            proposals.expire(now, context.view().noLeaderCause());
+        if (local.deadlineNanos() <= now) {
+            local.expire(now, context.view().noLeaderCause());
         }
     }
 
@@ -227,7 +211,7 @@ public final class ReplicaProposals {
         if (!hasProposals) {
             return;
         }
-        proposals.resume(now);
+        local.resume(now);
         if (gate.hasProposals()) {
             driver.startProposing();
             // After a change of leader, the earlier attempts must be settled first.
@@ -239,7 +223,7 @@ public final class ReplicaProposals {
 
     /** Records that an offer has thrown. The proposal that it had reached may be in the log. */
     void offerFailed() {
-        proposals.exposeFirst();
+        local.exposeFirst();
     }
 
     /** Returns the index of the newest uncommitted proposal in this leader's log, or 0. */
@@ -248,13 +232,13 @@ public final class ReplicaProposals {
     }
 
     int unfinishedProposals() {
-        return hasProposals ? proposals.unfinished() : 0;
+        return hasProposals ? local.unfinished() : 0;
     }
 
     /** Updates admission and the gate after a drain, and returns when proposals need the next. */
     long endDrain(boolean hasReads, long now) {
         if (hasProposals || hasReads || hadBacklog) {
-            hadBacklog = admission.viewUpdated(proposals.refusedBytes(), now);
+            hadBacklog = admission.viewUpdated(local.refusedBytes(), now);
         }
         long deadline = Long.MAX_VALUE;
         if (hasProposals) {
@@ -263,7 +247,7 @@ public final class ReplicaProposals {
             if (!announced.leads()
                     && deadline == Long.MAX_VALUE
                     && !gate.isHolding()
-                    && proposals.unfinished() == 0
+                    && local.unfinished() == 0
                     && !hadBacklog) {
                 gate.update(now); // leadership may have ended during this drain
                 hasProposals = false;
@@ -273,20 +257,19 @@ public final class ReplicaProposals {
     }
 
     private long proposalDeadlineNanos(long now) {
-        long deadline =
-                Math.min(proposals.deadlineNanos(), Math.max(replyDeadlineNanos(), now + 1));
+        long deadline = Math.min(local.deadlineNanos(), Math.max(replyDeadlineNanos(), now + 1));
         if (gate.isHolding()) {
             deadline = Math.min(deadline, Math.max(gate.deadlineNanos(), now + 1));
-        } else if (proposals.isWaiting() && !gate.awaitsResults()) {
+        } else if (local.isWaiting() && !gate.awaitsResults()) {
             deadline =
                     Math.min(
                             deadline,
                             pause.nextOfferNanos(Math.max(forwarder.holdUntilNanos(), now + 1)));
         }
-        if (proposals.hasUrgent()) {
+        if (local.hasUrgent()) {
             deadline = Math.min(deadline, pause.nextOfferNanos(now + 1));
         }
-        return Math.min(deadline, pause.nextOfferNanos(proposals.resumeNanos()));
+        return Math.min(deadline, pause.nextOfferNanos(local.resumeNanos()));
     }
 
     private long electionTimeoutNanos() {
@@ -301,7 +284,7 @@ public final class ReplicaProposals {
     }
 
     boolean hasProposalsInFlight() {
-        return proposals.hasInFlight();
+        return local.hasInFlight();
     }
 
     /** Returns whether a held or appended proposal, or a reply to a connected peer, is pending. */
@@ -316,7 +299,7 @@ public final class ReplicaProposals {
     void failAll(NotDone why) {
         gate.returnForwards();
         appended.leadershipLost(-1);
-        proposals.failAll(why);
+        local.failAll(why);
     }
 
     void close() {

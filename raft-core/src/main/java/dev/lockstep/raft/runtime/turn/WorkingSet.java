@@ -35,7 +35,7 @@ public final class WorkingSet {
                     ReplicaQuiescence ReplicaMeter
                     ReplicaSnapshots LeaderDuties DeadlineTimer AppendThrottle GroupAccount SyncGate
                     ApplyTracker ApplyHandoff Applier ApplyQueue EventCollector AppendedProposals
-                    Proposals GroupContext GroupView LogClockSync LogClock
+                    LocalProposals GroupContext GroupView LogClockSync LogClock
                     RaftCore RaftState RoleManager MessageDispatcher StorageDispatcher Environment
                     BootstrapState TermState HardState Outbox Health StallTimer Readiness
                     FullDiskLag DiskMonitor WriteLatency KnownLeader Configurations LogView

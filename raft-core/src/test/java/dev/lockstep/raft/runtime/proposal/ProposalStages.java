@@ -17,7 +17,7 @@ abstract class ProposalStages {
     final RefusalCauses rejections = new RefusalCauses(() -> Duration.ofMillis(50));
     final List<ForwardProposal> sent = new ArrayList<>();
     final List<Integer> resultBatches = new ArrayList<>();
-    final Proposals proposals;
+    final LocalProposals proposals;
     final AppendedProposals appended;
     final Forwarder forwarder;
     long lastAttempt = 1_000;
@@ -25,7 +25,7 @@ abstract class ProposalStages {
 
     ProposalStages(long replyTimeoutNanos) {
         proposals =
-                new Proposals(
+                new LocalProposals(
                         Duration.ofMillis(25),
                         Duration.ofNanos(replyTimeoutNanos),
                         pendingBytes,

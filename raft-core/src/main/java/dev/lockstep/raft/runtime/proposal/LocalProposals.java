@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * reply in time. The first result completes it; the session gives every attempt the same result.
  * The leader returns a proposal that would overtake such a retry; see {@link ProposalStream}.
  */
-public final class Proposals {
+public final class LocalProposals {
     private final long backoffNanos;
     private final PendingBytes pendingBytes;
     private final LongSupplier ids;
@@ -77,7 +77,7 @@ public final class Proposals {
      * @param ids supplies the ID for each retry
      * @param completionLoop takes a task and the number of results that it delivers
      */
-    public Proposals(
+    public LocalProposals(
             Duration backoff,
             Duration timeout,
             PendingBytes pendingBytes,
