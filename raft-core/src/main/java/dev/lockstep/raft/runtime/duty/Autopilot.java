@@ -7,11 +7,13 @@ import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.PeerProgress;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.StatusPublisher;
 import dev.lockstep.raft.runtime.turn.GroupContext;
 import dev.lockstep.raft.runtime.turn.PeerConnections;
+import dev.lockstep.raft.spi.EventLoop;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +22,8 @@ import org.slf4j.Logger;
 /**
  * Samples a leader's members once per election timeout, and requests the changes that {@link
  * AutopilotPolicy} chooses. Sampling sends no message and wakes no quiescent group: a connection
- * stands in for the responses of a member that agreed to quiesce.
+ * stands in for the responses of a member that agreed to quiesce. It has a timer of its own,
+ * because a deadline returned from {@link #run} would cost every quiescent group a turn per sample.
  */
 final class Autopilot implements Duty {
     private static final Logger LOG = Loggers.of(Autopilot.class);
@@ -46,8 +49,8 @@ final class Autopilot implements Duty {
     private final AutopilotPolicy policy;
     private long intervalNanos;
 
-    /** The end of the current interval. The first starts once the leader is established. */
-    private long endNanos = NEVER;
+    /** Ends the current interval. Null until the leader is established, and after its term. */
+    private EventLoop.@Nullable Cancellation timer;
 
     private long sampledNanos;
     private long sampledCommit;
@@ -64,20 +67,18 @@ final class Autopilot implements Duty {
 
     @Override
     public long run(long now) {
-        Configuration configuration = context.view().configuration();
-        if (configuration == null || core.termAt(core.appliedIndex()) != core.term()) {
-            return NEVER;
-        }
-        if (endNanos == NEVER) {
+        if (timer == null && core.termAt(core.appliedIndex()) == core.term()) {
             startInterval(now);
-        } else if (now >= endNanos) {
-            endInterval(configuration, now);
         }
-        return endNanos;
+        return NEVER;
     }
 
     @Override
     public void stop() {
+        if (timer != null) {
+            timer.cancel();
+            timer = null;
+        }
         policy.leadershipLost();
     }
 
@@ -89,10 +90,17 @@ final class Autopilot implements Duty {
         }
         sampledNanos = now;
         sampledCommit = core.commitIndex();
-        endNanos = (Math.floorDiv(now + intervalNanos / 2, intervalNanos) + 1) * intervalNanos;
+        long end = (Math.floorDiv(now + intervalNanos / 2, intervalNanos) + 1) * intervalNanos;
+        timer = context.coreLoop().at(end, this::endInterval);
     }
 
-    private void endInterval(Configuration configuration, long now) {
+    private void endInterval() {
+        Configuration configuration = context.view().configuration();
+        // An expired timer can still run after it was cancelled.
+        if (timer == null || core.role() != Role.LEADER || configuration == null) {
+            return;
+        }
+        long now = context.clock().nanoTime();
         List<PeerProgress> peers = core.peers(now);
         List<MemberSample> samples = peers.stream().map(peer -> sample(peer, now)).toList();
         boolean paused = now - sampledNanos > PAUSE_INTERVALS * intervalNanos;

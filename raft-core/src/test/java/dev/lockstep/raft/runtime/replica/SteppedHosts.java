@@ -33,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /** Three hosts on the test's thread and in virtual time, for tests that look into replicas. */
 public final class SteppedHosts implements Workers, Clock {
@@ -57,6 +58,10 @@ public final class SteppedHosts implements Workers, Clock {
     private record Timer(long nanos, long number, Runnable task) {}
 
     public SteppedHosts(RaftOptions options, RaftListener listener) {
+        this(builder -> builder.options(options).listener(listener));
+    }
+
+    SteppedHosts(UnaryOperator<RaftHost.Builder> settings) {
         for (String node : List.of("n1", "n2", "n3")) {
             RaftHost.Builder builder =
                     RaftHost.builder()
@@ -65,8 +70,6 @@ public final class SteppedHosts implements Workers, Clock {
                             .peers("n1=h:1", "n2=h:2", "n3=h:3")
                             .storage(new MemoryStorage())
                             .transport(new Link())
-                            .options(options)
-                            .listener(listener)
                             .metrics(new RaftMetrics() {})
                             .coreThreads(1)
                             .applyThreads(1)
@@ -74,7 +77,7 @@ public final class SteppedHosts implements Workers, Clock {
                             .clock(this)
                             .seed(1);
             try {
-                hosts.add(builder.start());
+                hosts.add(settings.apply(builder).start());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
