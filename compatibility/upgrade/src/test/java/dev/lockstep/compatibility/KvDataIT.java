@@ -42,8 +42,7 @@ class KvDataIT {
         Version current = Version.current();
         var plan = new ScriptedCluster.Plan("--segment-bytes=4194304");
         try (ScriptedCluster cluster =
-                ScriptedCluster.start(
-                        directory, 1, plan, node -> node.setClassPath(released.classPath()))) {
+                ScriptedCluster.start(directory, 1, plan, released::installOn)) {
             ScriptedNode node = cluster.nodes().get(0);
             send(node, "snapshot:", WRITES);
             send(node, "", List.of("CONFIG SET maxmemory 50000000", "RAFT.SNAPSHOT"));
@@ -57,7 +56,7 @@ class KvDataIT {
 
             // The released application, not recompiled, and then this version's.
             for (Version version : List.of(current.with("example-kv", released), current)) {
-                node.setClassPath(version.classPath());
+                version.installOn(node);
                 cluster.start(node);
                 assertThat(read(node)).isEqualTo(before);
                 node.kill();

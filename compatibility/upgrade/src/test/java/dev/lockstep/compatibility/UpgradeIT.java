@@ -34,9 +34,7 @@ class UpgradeIT {
         released = Release.FIRST.version();
         // With no log kept before a snapshot, a node that was down must install the snapshot.
         var plan = new ScriptedCluster.Plan("--kept-log-bytes=0", "--segment-bytes=4194304");
-        cluster =
-                ScriptedCluster.start(
-                        directory, 3, plan, node -> node.setClassPath(released.classPath()));
+        cluster = ScriptedCluster.start(directory, 3, plan, released::installOn);
         nodes = cluster.nodes();
         load = cluster.startLoad();
         load.awaitProgress(nodes, WRITES);
@@ -60,9 +58,9 @@ class UpgradeIT {
         load.stop();
         current.storageTool("verify", nodes.get(0).data());
 
-        nodes.forEach(node -> node.setClassPath(current.classPath()));
+        nodes.forEach(current::installOn);
         // One node is the released application, not recompiled, on this version's libraries.
-        nodes.get(2).setClassPath(current.with("example-kv", released).classPath());
+        current.with("example-kv", released).installOn(nodes.get(2));
         cluster.startAll();
 
         assertThat(load.check(nodes).keys()).isPositive();
@@ -87,7 +85,7 @@ class UpgradeIT {
                 "--node",
                 node,
                 "--yes");
-        node.setClassPath(current.classPath());
+        current.installOn(node);
         node.setClusterName("restored");
         cluster.start(node);
 
@@ -130,7 +128,7 @@ class UpgradeIT {
         cluster.transferTo(leader, others);
         load.awaitProgress(others, WRITES);
         snapshot(others);
-        node.setClassPath(version.classPath());
+        version.installOn(node);
         cluster.start(node);
         cluster.awaitCaughtUp(node);
         load.awaitProgress(nodes, WRITES);

@@ -1,18 +1,29 @@
 package dev.lockstep.compatibility;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.cli.Main;
+import dev.lockstep.raft.harness.process.ScriptedNode;
 import java.io.File;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** One version of Lockstep and the KV server, with their dependencies. */
-record Version(List<Path> jars) {
+record Version(List<Path> jars, boolean isMixed) {
     /** The main class of the {@code lockstep} command. */
     static final String COMMAND = "dev.lockstep.raft.cli.Main";
+
+    Version(List<Path> jars) {
+        this(jars, false);
+    }
 
     static Version current() {
         return new Version(
@@ -37,26 +48,39 @@ record Version(List<Path> jars) {
     Version with(String artifact, Version from) {
         List<Path> mixed = new ArrayList<>(jars);
         mixed.set(mixed.indexOf(jar(artifact)), from.jar(artifact));
-        return new Version(mixed);
+        return new Version(mixed, true);
     }
 
-    String classPath() {
-        return jars.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
+    /** Makes a KV server run this version from its next start. */
+    void installOn(ScriptedNode node) {
+        node.setClassPath(classPath());
+        node.setJvmOptions(jvmOptions());
     }
 
     /** Returns the command that runs a class of this version, or of these tests on it. */
     List<String> command(String main, Object... arguments) {
-        Stream<String> java =
-                Stream.of(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-ea",
-                        "-Xmx256m",
-                        "-XX:+UseSerialGC",
-                        "-XX:TieredStopAtLevel=1",
+        List<String> words = new ArrayList<>();
+        words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        words.addAll(List.of("-ea", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
+        words.addAll(jvmOptions());
+        words.addAll(
+                List.of(
                         "-cp",
                         classPath() + File.pathSeparator + Path.of("target", "test-classes"),
-                        main);
-        return Stream.concat(java, Stream.of(arguments).map(Object::toString)).toList();
+                        main));
+        Stream.of(arguments).map(Object::toString).forEach(words::add);
+        return words;
+    }
+
+    private String classPath() {
+        return jars.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
+    }
+
+    /** Verifying bytecode takes a fifth of a start, and can fail only if versions are mixed. */
+    private List<String> jvmOptions() {
+        return isMixed
+                ? List.of()
+                : List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote");
     }
 
     /** Runs a class that must succeed, and returns its output. */
@@ -65,6 +89,20 @@ record Version(List<Path> jars) {
     }
 
     void storageTool(Object... arguments) throws IOException, InterruptedException {
-        run("dev.lockstep.raft.storage.tools.Main", arguments);
+        if (equals(current())) {
+            lockstep(
+                    Stream.concat(Stream.of("storage"), Stream.of(arguments).map(Object::toString))
+                            .toList());
+        } else {
+            run("dev.lockstep.raft.storage.tools.Main", arguments);
+        }
+    }
+
+    /** Runs the current {@code lockstep} command in this JVM, and requires it to succeed. */
+    static void lockstep(List<String> words) {
+        StringWriter text = new StringWriter();
+        PrintWriter out = new PrintWriter(text);
+        int exit = Main.run(Map.of(), out, out, words.toArray(String[]::new));
+        assertThat(exit).as("%s printed:%n%s", words, text).isZero();
     }
 }

@@ -27,6 +27,7 @@ public final class ScriptedNode {
     private final List<String> options;
     private List<String> wrapper = List.of();
     private volatile String classPath = System.getProperty("java.class.path");
+    private volatile List<String> jvmOptions = List.of();
     private volatile String clusterName = "harness";
 
     ScriptedNode(String name, ProcessCluster backend, ScriptedCluster.Plan plan) {
@@ -55,6 +56,11 @@ public final class ScriptedNode {
     /** Sets the class path for later starts, which selects the version that the node runs. */
     public void setClassPath(String classPath) {
         this.classPath = classPath;
+    }
+
+    /** Sets further options of the JVM for later starts. */
+    public void setJvmOptions(List<String> jvmOptions) {
+        this.jvmOptions = List.copyOf(jvmOptions);
     }
 
     /** Sets the cluster name for later starts. A restored backup belongs to a new cluster. */
@@ -170,9 +176,10 @@ public final class ScriptedNode {
 
     List<String> command(NodeConfig config) {
         List<String> command = new ArrayList<>(wrapper);
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(jvmOptions);
         command.addAll(
                 List.of(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx256m",
                         "-XX:+UseSerialGC",
                         "-XX:TieredStopAtLevel=1", // the processes are short-lived
