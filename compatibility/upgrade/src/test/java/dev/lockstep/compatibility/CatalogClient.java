@@ -32,7 +32,7 @@ import java.util.concurrent.CompletableFuture;
  * Adds to each name the structures that are new in release 0.3, and an item of the {@link Catalog}.
  * It may use only that release's API.
  */
-final class CatalogClient extends CoordinationClient {
+class CatalogClient extends CoordinationClient {
     private static final Duration REFILL = Duration.ofDays(31);
     private static final int FILL_BYTES = 64 * 1024;
 
@@ -42,7 +42,7 @@ final class CatalogClient extends CoordinationClient {
 
     private record Readers(List<Permit> holders, CompletableFuture<Permit> writer) {}
 
-    private CatalogClient(RaftClient client) {
+    CatalogClient(RaftClient client) {
         super(client);
         catalog = client.group(Catalog.GROUP).typed(Catalog.CODECS);
     }

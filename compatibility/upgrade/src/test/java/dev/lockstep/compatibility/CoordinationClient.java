@@ -60,7 +60,10 @@ class CoordinationClient {
         counter = client.group(CoordinationHost.COUNTER);
     }
 
-    /** Takes the cluster's name and its seeds, and answers requests on standard input. */
+    /**
+     * Takes the cluster's name, its seeds and optionally a token, and answers requests on standard
+     * input.
+     */
     public static void main(String[] arguments) throws IOException {
         serve(arguments, CoordinationClient::new);
     }
@@ -68,12 +71,13 @@ class CoordinationClient {
     static void serve(String[] arguments, Function<RaftClient, CoordinationClient> factory)
             throws IOException {
         var requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));
-        try (RaftClient remote =
+        RaftClient.Builder builder =
                 RaftClient.builder()
                         .cluster(arguments[0])
                         .seeds(arguments[1].split(",", -1))
-                        .timeout(Duration.ofMinutes(1))
-                        .build()) {
+                        .timeout(Duration.ofMinutes(1));
+        try (RaftClient remote =
+                (arguments.length > 2 ? builder.token(arguments[2]) : builder).build()) {
             CoordinationClient client = factory.apply(remote);
             for (String line = requests.readLine(); line != null; line = requests.readLine()) {
                 String[] words = line.split(" ", -1);

@@ -3,12 +3,10 @@ package dev.lockstep.compatibility;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.cli.Main;
+import com.google.gson.Gson;
 import dev.lockstep.raft.harness.client.Await;
 import dev.lockstep.raft.harness.process.ReservedPort;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -16,23 +14,34 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** Processes of {@link CoordinationHost} and {@link CoordinationClient}, each on any version. */
 final class CoordinationCluster implements AutoCloseable {
+    private static final long POLL_MILLIS = 100;
+
     private record Ports(ReservedPort peer, ReservedPort client, ReservedPort admin) {}
+
+    record Proxies(ChecksumProxy peer, ChecksumProxy client) {}
 
     private final Path directory;
     private final String name;
     private final Class<?> hostMain;
     private final List<UnaryOperator<String>> settings = new ArrayList<>();
     private final Map<String, Ports> ports = new LinkedHashMap<>();
+    private final Map<String, Proxies> proxies = new LinkedHashMap<>();
+    private final Set<String> witnesses = new HashSet<>();
     private final Map<String, Program> hosts = new LinkedHashMap<>();
+    private final Map<String, Version> versions = new HashMap<>();
     private final List<Program> programs = new ArrayList<>();
     private final HttpClient http = HttpClient.newHttpClient();
 
@@ -52,6 +61,30 @@ final class CoordinationCluster implements AutoCloseable {
         settings.add(setting);
     }
 
+    /** Makes a node run {@code lockstep witness}, which needs release 0.4. */
+    void configureWitness(String witness) {
+        witnesses.add(witness);
+        configure(node -> "witnesses=" + witness);
+    }
+
+    /** Sends all peer and client connections through proxies, which need release 0.4. */
+    void verifyChecksums() throws IOException {
+        for (String node : ports.keySet()) {
+            proxies.put(
+                    node,
+                    new Proxies(
+                            new ChecksumProxy(ports.get(node).peer().address(), PeerFraming::new),
+                            new ChecksumProxy(
+                                    ports.get(node).client().address(), ClientFraming::new)));
+        }
+        configure(node -> "transport.bind-address=" + address(ports.get(node).peer()));
+        configure(node -> "client-server.advertise=" + address(advertised(node).client()));
+    }
+
+    Proxies proxies(String node) {
+        return proxies.get(node);
+    }
+
     Path data(String node) {
         return directory.resolve(node);
     }
@@ -61,19 +94,66 @@ final class CoordinationCluster implements AutoCloseable {
         for (String node : nodes) {
             startWithoutWaiting(version, node);
         }
+        openProxies();
         for (String node : nodes) {
-            hosts.get(node).awaitReply();
-            Await.until(
-                    () -> node + " is not ready", () -> get(node, "/ready").statusCode() == 200);
+            awaitStarted(node);
+            awaitReady(node);
         }
     }
 
-    void startWithoutWaiting(Version version, String node) throws IOException {
-        hosts.put(node, launch(version, node, hostMain, writeConfiguration(node)));
+    /** Starts a host that has only its own files to go by, until {@link #endIsolation}. */
+    void startIsolated(Version version, String node) throws IOException, InterruptedException {
+        for (Proxies each : proxies.values()) {
+            each.peer().stopListening(); // the other hosts keep their connections
+        }
+        startWithoutWaiting(version, node);
+        awaitStarted(node);
     }
 
-    void kill(String... nodes) {
+    void endIsolation(String node) throws IOException, InterruptedException {
+        openProxies();
+        awaitReady(node);
+    }
+
+    void startWithoutWaiting(Version version, String node) throws IOException {
+        Path file = writeConfiguration(node);
+        versions.put(node, version);
+        hosts.put(
+                node,
+                witnesses.contains(node)
+                        ? launch(version, node, Version.COMMAND, "witness", "--config", file)
+                        : launch(version, node, hostMain.getName(), file));
+    }
+
+    private void awaitStarted(String node) throws InterruptedException {
+        if (witnesses.contains(node)) {
+            awaitOutput(node, "is running as a witness");
+        } else {
+            host(node).awaitReply();
+        }
+    }
+
+    private void openProxies() throws IOException {
+        for (String node : proxies.keySet()) {
+            if (hosts.containsKey(node)) {
+                proxies(node).peer().listen();
+                proxies(node).client().listen();
+            }
+        }
+    }
+
+    private void awaitReady(String node) throws InterruptedException {
+        poll(
+                () -> node + " is not ready:\n" + host(node).output(),
+                () -> get(node, "/ready").statusCode() == 200);
+    }
+
+    void kill(String... nodes) throws IOException {
         for (String node : nodes) {
+            if (proxies.containsKey(node)) {
+                proxies(node).peer().stopListening();
+                proxies(node).client().stopListening();
+            }
             hosts.remove(node).close();
         }
     }
@@ -83,11 +163,20 @@ final class CoordinationCluster implements AutoCloseable {
     }
 
     Program client(Version version, Class<?> main) throws IOException {
-        return launch(version, "client", main, name, running(Ports::client));
+        return launch(version, "client", main.getName(), name, running(Ports::client));
+    }
+
+    /** Starts a client that the proxies know by its token. */
+    Program client(Version version, Class<?> main, String token) throws IOException {
+        return launch(version, token, main.getName(), name, running(Ports::client), token);
     }
 
     Program host(String node) {
         return hosts.get(node);
+    }
+
+    Version version(String node) {
+        return versions.get(node);
     }
 
     /** Returns the options with which {@code lockstep} reaches the running hosts. */
@@ -100,10 +189,7 @@ final class CoordinationCluster implements AutoCloseable {
         List<String> words = new ArrayList<>(endpoints());
         words.add("--timeout=60s");
         words.addAll(List.of(arguments));
-        StringWriter text = new StringWriter();
-        PrintWriter out = new PrintWriter(text);
-        int exit = Main.run(Map.of(), out, out, words.toArray(String[]::new));
-        assertThat(exit).as("%s printed:%n%s", words, text).isZero();
+        Version.lockstep(words);
     }
 
     /** Runs a release's {@code lockstep} command and requires it to succeed. */
@@ -133,7 +219,7 @@ final class CoordinationCluster implements AutoCloseable {
     }
 
     void awaitInstalledSnapshots(String node, int groups) throws InterruptedException {
-        Await.until(
+        poll(
                 () -> node + " did not install a snapshot of each group",
                 () ->
                         get(node, "/metrics")
@@ -143,6 +229,18 @@ final class CoordinationCluster implements AutoCloseable {
                                         .filter(line -> !line.endsWith(" 0.0"))
                                         .count()
                                 == groups);
+    }
+
+    /** Waits for a condition that sends requests, which would slow a starting host if frequent. */
+    static void poll(Supplier<String> missing, Await.Condition condition)
+            throws InterruptedException {
+        Await.until(
+                missing,
+                () -> {
+                    boolean holds = condition.holds();
+                    Thread.sleep(holds ? 0 : POLL_MILLIS);
+                    return holds;
+                });
     }
 
     /** Takes a snapshot of every group on every running host, which also compacts the log. */
@@ -161,10 +259,16 @@ final class CoordinationCluster implements AutoCloseable {
         }
     }
 
+    <T> T get(String node, String path, Class<T> type) throws InterruptedException {
+        HttpResponse<String> response = get(node, path);
+        assertThat(response.statusCode()).as("%s: %s", path, response.body()).isEqualTo(200);
+        return new Gson().fromJson(response.body(), type);
+    }
+
     private Path writeConfiguration(String node) throws IOException {
         String peers =
                 ports.keySet().stream()
-                        .map(each -> each + "=" + address(ports.get(each).peer()))
+                        .map(each -> each + "=" + address(advertised(each).peer()))
                         .collect(joining(","));
         List<String> lines =
                 new ArrayList<>(
@@ -182,10 +286,10 @@ final class CoordinationCluster implements AutoCloseable {
         return Files.write(directory.resolve(node + ".properties"), lines);
     }
 
-    private Program launch(Version version, String role, Class<?> main, Object... arguments)
+    private Program launch(Version version, String role, String main, Object... arguments)
             throws IOException {
         Path log = directory.resolve(programs.size() + "-" + role + ".log");
-        Program program = new Program(version.command(main.getName(), arguments), log);
+        Program program = new Program(version.command(main, arguments), log);
         programs.add(program);
         return program;
     }
@@ -196,8 +300,17 @@ final class CoordinationCluster implements AutoCloseable {
 
     private String running(Function<Ports, ReservedPort> kind) {
         return hosts.keySet().stream()
-                .map(node -> address(kind.apply(ports.get(node))))
+                .map(node -> address(kind.apply(advertised(node))))
                 .collect(joining(","));
+    }
+
+    /** Returns the ports at which others reach a node. */
+    private Ports advertised(String node) {
+        Ports own = ports.get(node);
+        Proxies front = proxies.get(node);
+        return front == null
+                ? own
+                : new Ports(front.peer().port(), front.client().port(), own.admin());
     }
 
     private static String address(ReservedPort port) {
@@ -207,6 +320,10 @@ final class CoordinationCluster implements AutoCloseable {
     @Override
     public void close() throws IOException {
         programs.forEach(Program::close);
+        for (Proxies each : proxies.values()) {
+            each.peer().close();
+            each.client().close();
+        }
         for (Ports each : ports.values()) {
             each.peer().close();
             each.client().close();

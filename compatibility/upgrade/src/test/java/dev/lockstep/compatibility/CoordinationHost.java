@@ -60,7 +60,7 @@ final class CoordinationHost {
                 + failure.getMessage();
     }
 
-    private static final class Counter implements StateMachine {
+    static final class Counter implements StateMachine {
         private long count;
 
         @Override

@@ -23,7 +23,7 @@ final class Structures {
         return List.of(create(oldClient, name + "-old"), create(newClient, name + "-new"));
     }
 
-    private String create(Program client, String name) throws Exception {
+    String create(Program client, String name) throws Exception {
         String description = client.ask("create " + name);
         descriptions.put(name, description);
         owners.put(name, client);
