@@ -2,8 +2,11 @@ package dev.lockstep.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.admin.api.NodeInfo;
+import dev.lockstep.raft.admin.api.QuotaInfo;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -60,11 +63,20 @@ class ThirdReleaseIT {
         Structures backedUp = structures.copy();
         String backedUpNames = names;
 
+        // The release leads meanwhile, because this version would soon raise the session quota.
+        cluster.lockstep("transfer", "n2", "--all-groups");
+        long sessionQuota = sessionQuota("n2");
+        assertThat(sessionQuota).isPositive();
         assertThat(snapshots("n3")).as("n3 replays everything from its log").isZero();
-        upgradeAfterCrash("n3");
-        create("mixed");
         assertThat(snapshots("n1")).isGreaterThanOrEqualTo(GROUPS);
-        upgradeAfterCrash("n1");
+        for (String node : List.of("n3", "n1")) {
+            cluster.kill(node);
+            cluster.start(current, node);
+            assertThat(sessionQuota(node)).as("session quota of %s", node).isEqualTo(sessionQuota);
+        }
+        assertReplicaIsWhole("n3");
+        create("mixed");
+        assertReplicaIsWhole("n1");
         upgradeAfterCrash("n2");
         create("upgraded");
 
@@ -85,6 +97,7 @@ class ThirdReleaseIT {
         Program client = cluster.client(current, CatalogClient.class);
         backedUp.assertUnchanged(client);
         assertThat(client.ask("list ")).isEqualTo(backedUpNames);
+        assertThat(sessionQuota("n1")).isGreaterThanOrEqualTo(sessionQuota);
     }
 
     private CoordinationCluster newCluster(String name, String... nodes) throws Exception {
@@ -121,9 +134,6 @@ class ThirdReleaseIT {
         cluster.kill(node);
         cluster.start(current, node);
         assertReplicaIsWhole(node);
-        assertThat(cluster.host(node).output())
-                .as("a leader sets a quota again if it has lost it")
-                .doesNotContain(MAP_QUOTA);
     }
 
     /** Restarts a host after the others have compacted what it missed. */
@@ -141,11 +151,30 @@ class ThirdReleaseIT {
         cluster.lockstep("transfer", node, "--all-groups");
         structures.assertUnchanged(oldClient, newClient);
         assertThat(newClient.ask("list ")).isEqualTo(names);
+        assertNoQuotaWasSetAgain(node);
+    }
+
+    private void assertNoQuotaWasSetAgain(String node) {
+        assertThat(cluster.host(node).output())
+                .as("a leader sets a quota again if it has lost it")
+                .doesNotContain(MAP_QUOTA, SESSION_QUOTA);
+    }
+
+    /** Returns the quota in a node's own replica of the catalog, or 0. */
+    private long sessionQuota(String node) throws Exception {
+        return cluster.get(node, "/v1/node", NodeInfo.class).memory().quotas().stream()
+                .filter(
+                        quota ->
+                                quota.group().equals(Catalog.GROUP)
+                                        && quota.name().equals("sessions"))
+                .mapToLong(QuotaInfo::limitBytes)
+                .sum();
     }
 
     /** This version raises the release's session quota to the fair share: 56 of these results. */
     private void assertQuotasHold() throws Exception {
         assertThat(fillUntilRefused("fill-session")).startsWith("SESSION_FULL");
+        assertNoQuotaWasSetAgain("n3");
         assertThat(fillUntilRefused("fill-map")).startsWith("REFUSED").contains("quota");
     }
 
