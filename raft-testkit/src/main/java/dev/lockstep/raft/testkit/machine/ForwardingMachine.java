@@ -1,6 +1,7 @@
 package dev.lockstep.raft.testkit.machine;
 
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.EventSink;
@@ -11,6 +12,7 @@ import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.util.Map;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -61,6 +63,11 @@ public abstract class ForwardingMachine implements StateMachine {
     @Override
     public boolean isEssential(Payload command) {
         return delegate().isEssential(command);
+    }
+
+    @Override
+    public Map<String, QuotaUse> quotas() {
+        return delegate().quotas();
     }
 
     @Override
