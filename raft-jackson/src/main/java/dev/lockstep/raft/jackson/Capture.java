@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>an {@code Optional}: its content
  *   <li>a list or queue: its elements
  *   <li>a set or map: its {@link Order}, then its elements, or its keys and values in turn
- *   <li>an array: a copy
+ *   <li>an array: its hash, or its contents in an {@link ArrayStore}
  * </ul>
  *
  * A large collection that the state holds again is only a link to its first occurrence.
@@ -130,6 +130,16 @@ final class Capture {
     /** Returns the order of a set or map. */
     Order order(int slot) {
         return (Order) original(slot + 1);
+    }
+
+    /** Returns the slots of the elements or keys of a collection. */
+    int[] items(Layout collection, int slot) {
+        int[] items = new int[count(collection, slot)];
+        for (int i = 0, at = firstItem(collection, slot); i < items.length; i++) {
+            items[i] = at;
+            at = next(collection.kind == Layout.Kind.MAP ? next(at) : at);
+        }
+        return items;
     }
 
     /** Returns the number of elements or entries of a collection. */

@@ -3,6 +3,7 @@ package dev.lockstep.raft.jackson;
 import java.util.AbstractList;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -21,11 +22,42 @@ import org.jspecify.annotations.Nullable;
  */
 final class CapturedViews {
     /** A key, and the slot of its value if it has one. */
-    record Item(@Nullable Object key, int valueSlot) {}
+    private record Item(@Nullable Object key, int valueSlot) {}
+
+    /** Provides the value of a slot. */
+    interface Values {
+        @Nullable Object at(Layout declared, int slot);
+    }
 
     private CapturedViews() {}
 
-    static <E extends @Nullable Object> List<E> list(int size, IntFunction<E> elements) {
+    /** Returns a view of the collection at a slot. That of a queue is a list. */
+    static Object of(Capture capture, Layout layout, int slot, Values values) {
+        Layout first = layout.parts[0];
+        int[] slots = capture.items(layout, slot);
+        if (!layout.isKeyed()) {
+            return list(slots.length, i -> values.at(first, slots[i]));
+        }
+        Order order = capture.order(slot);
+        List<Item> items = new ArrayList<>();
+        for (int at : slots) {
+            items.add(new Item(values.at(first, at), capture.next(at)));
+        }
+        if (order == Order.CANONICAL) {
+            items.sort((a, b) -> first.shape.compare(a.key(), b.key()));
+            for (int i = 1; i < items.size(); i++) {
+                if (first.shape.compare(items.get(i - 1).key(), items.get(i).key()) == 0) {
+                    throw new IllegalArgumentException("a set or map has the same key twice");
+                }
+            }
+        }
+        Keys keys = new Keys(items, order, first.shape);
+        return layout.kind == Layout.Kind.SET
+                ? keys
+                : new Entries(keys, at -> values.at(layout.parts[1], at));
+    }
+
+    private static <E extends @Nullable Object> List<E> list(int size, IntFunction<E> elements) {
         return new AbstractList<>() {
             @Override
             public E get(int index) {
@@ -37,15 +69,6 @@ final class CapturedViews {
                 return size;
             }
         };
-    }
-
-    static Set<@Nullable Object> set(List<Item> items, Order order, Shape keys) {
-        return new Keys(items, order, keys);
-    }
-
-    static Map<@Nullable Object, @Nullable Object> map(
-            List<Item> items, Order order, Shape keys, IntFunction<@Nullable Object> values) {
-        return new Entries(new Keys(items, order, keys), values);
     }
 
     private static final class Keys extends AbstractSet<@Nullable Object> {

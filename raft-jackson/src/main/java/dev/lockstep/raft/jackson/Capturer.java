@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Takes one {@link Capture}. This runs on the apply thread, so it leaves all it can to readers. */
@@ -27,19 +28,22 @@ final class Capturer {
     private record Occurrence(Layout layout, int slot) {}
 
     private final Capture capture;
+    private final Function<byte[], Object> arrays;
     private final IdentityHashMap<Object, Occurrence> large = new IdentityHashMap<>();
 
-    private Capturer(Layout root) {
+    private Capturer(Layout root, Function<byte[], Object> arrays) {
+        this.arrays = arrays;
         this.capture = new Capture(root);
     }
 
     /**
      * Captures a state.
      *
+     * @param arrays returns what the capture keeps of an array
      * @throws IllegalArgumentException if it cannot be stored, with the path to the reason
      */
-    static Capture capture(Layout root, Object state) {
-        Capturer capturer = new Capturer(root);
+    static Capture capture(Layout root, Object state, Function<byte[], Object> arrays) {
+        Capturer capturer = new Capturer(root, arrays);
         try {
             capturer.add(root, state);
             return capturer.capture;
@@ -84,7 +88,7 @@ final class Capturer {
             }
             case COPIED, SCALAR -> {
                 int slot = capture.open(value);
-                capture.add(layout.shape.copyValue(value));
+                capture.add(arrays.apply((byte[]) value));
                 capture.close(slot);
             }
         }

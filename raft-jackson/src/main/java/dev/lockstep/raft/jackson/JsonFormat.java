@@ -142,13 +142,14 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
 
     @SuppressWarnings({"unchecked", "NullAway"}) // the shape is that of T; a result may be null
     T read(InputStream source) throws IOException {
-        try (JsonParser in = factory.createParser(source)) {
+        Marks marks = purpose == Purpose.STATE ? new Marks(source) : null;
+        try (JsonParser in = factory.createParser(marks == null ? source : marks)) {
             try {
                 in.nextToken();
                 T value =
                         (T)
                                 shape.read(
-                                        purpose == Purpose.STATE ? new SnapshotParser(in) : in,
+                                        marks == null ? in : new SnapshotParser(in, marks),
                                         purpose,
                                         initial);
                 if (in.nextToken() != null) {

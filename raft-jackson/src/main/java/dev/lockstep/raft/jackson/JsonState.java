@@ -4,17 +4,24 @@ import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateHasher;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Snapshots and hashes a state. Both capture it on the apply thread and do the rest elsewhere. */
 final class JsonState<S> implements StateHasher {
+    private static final Logger LOG = LoggerFactory.getLogger(JsonStateMachine.class);
+
     private final JsonFormat<S> format;
     private final Supplier<S> state;
     private final List<Layout> layouts;
     private final long scheme;
     private final StateAudit audit = new StateAudit();
+    private boolean warnedOfFile;
 
     JsonState(JsonFormat<S> format, Supplier<S> state) {
         this.format = format;
@@ -25,29 +32,76 @@ final class JsonState<S> implements StateHasher {
 
     /** Refuses a state that cannot be stored, with the path to the reason. */
     void check(S initial) {
-        Capture unused = Capturer.capture(layouts.get(0), initial);
+        Capture unused = Capturer.capture(layouts.get(0), initial, array -> array);
     }
 
     SnapshotSource snapshot() {
-        Capture capture = Capturer.capture(layouts.get(0), state.get());
-        return new SnapshotSource() {
-            @Override
-            @SuppressWarnings("unchecked") // the capture is that of an S
-            public void writeTo(DataOutputStream out) throws IOException {
-                try {
-                    audit.check(capture);
-                    format.write((S) Rebuilder.state(capture), out);
-                } catch (StackOverflowError e) {
-                    throw Capturer.tooDeep();
-                }
-            }
+        return snapshot(ArrayStore.Limits.ofThisProcess());
+    }
 
-            @Override
-            public List<String> warnings() {
-                audit.check(capture);
-                return audit.findings();
+    SnapshotSource snapshot(ArrayStore.Limits limits) {
+        ArrayStore arrays = new ArrayStore(limits);
+        try {
+            Capture capture = Capturer.capture(layouts.get(0), state.get(), arrays::add);
+            arrays.flush();
+            return new Source(capture, arrays);
+        } catch (RuntimeException | Error e) {
+            arrays.close();
+            Throwable cause = e instanceof StatePath.Failure ? e.getCause() : e;
+            if (!(cause instanceof UncheckedIOException) || limits.equals(limits.heapOnly())) {
+                throw e;
             }
-        };
+            if (!warnedOfFile) {
+                warnedOfFile = true;
+                LOG.warn(
+                        "A snapshot cannot write the state's arrays to a temporary file in {}, so it copies them on the heap, which may be too small. Set java.io.tmpdir to a writable directory with free space: {}",
+                        limits.directory(),
+                        cause.getMessage());
+            }
+            return snapshot(limits.heapOnly());
+        }
+    }
+
+    private final class Source implements SnapshotSource {
+        private final Capture capture;
+        private final ArrayStore arrays;
+
+        Source(Capture capture, ArrayStore arrays) {
+            this.capture = capture;
+            this.arrays = arrays;
+        }
+
+        @Override
+        @SuppressWarnings("unchecked") // the capture is that of an S
+        public void writeTo(DataOutputStream out) throws IOException {
+            try (arrays) { // a subclass may wrap this source without forwarding close
+                Set<Object> shared = audit.check(capture);
+                Rebuilder rebuilder =
+                        new Rebuilder(
+                                capture,
+                                arrays,
+                                (place, slot) -> {
+                                    if (shared.contains(capture.original(slot))) {
+                                        audit.sharedArrayIsCopied(capture, place, slot);
+                                    }
+                                });
+                rebuilder.checkArrayHolders();
+                format.write((S) new StandIns(capture, arrays, rebuilder, shared).state(), out);
+            } catch (StackOverflowError e) {
+                throw Capturer.tooDeep();
+            }
+        }
+
+        @Override
+        public List<String> warnings() {
+            audit.check(capture);
+            return audit.findings();
+        }
+
+        @Override
+        public void close() {
+            arrays.close();
+        }
     }
 
     @Override
@@ -57,7 +111,7 @@ final class JsonState<S> implements StateHasher {
 
     @Override
     public LongSupplier capture() {
-        Capture capture = Capturer.capture(layouts.get(0), state.get());
+        Capture capture = Capturer.capture(layouts.get(0), state.get(), StateDigest::ofBytes);
         return () -> {
             try {
                 audit.check(capture);

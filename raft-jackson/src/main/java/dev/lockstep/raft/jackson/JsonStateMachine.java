@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * and this class takes and restores snapshots. {@link JsonCodecs} lists the supported types.
  *
  * <p>Keep all state in {@link #state}. Either modify its collections, or replace it with {@link
- * #setState}. The state must be a tree: a collection that it holds twice is restored as two.
+ * #setState}. The state must be a tree: a collection that it holds twice is restored as two. An
+ * array that it holds twice stays one.
  *
  * <p>The collections of the initial and of a restored state are mutable. Linked and sorted ones
  * keep their order. Hash tables become sorted, so that every replica iterates them alike. Do not
@@ -68,7 +69,7 @@ public abstract class JsonStateMachine<S, C, Q, R> extends TypedStateMachine<C, 
 
     /**
      * Captures the contents of the state's collections and arrays, sharing its immutable values.
-     * The returned source streams them as JSON.
+     * Arrays beyond 1/32 of the heap go to a temporary file. The returned source streams JSON.
      */
     @Override
     public SnapshotSource snapshot() {

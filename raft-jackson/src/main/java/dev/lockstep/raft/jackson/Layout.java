@@ -12,10 +12,11 @@ import org.jspecify.annotations.Nullable;
  * there can change. Layouts are thread-safe once built.
  */
 final class Layout {
+    /** The names are part of {@link StateDigest#scheme}. */
     enum Kind {
         /** An immutable value without parts. */
         SCALAR,
-        /** Any other value without parts, such as an array. */
+        /** A {@code byte[]}. */
         COPIED,
         RECORD,
         SEALED,
@@ -42,13 +43,17 @@ final class Layout {
     /** Whether a value can be, or contain, something that changes. */
     boolean mutable;
 
+    /** Whether a value can be, or contain, an array. */
+    boolean holdsArrays;
+
     private final IdentityHashMap<Class<?>, Integer> subtypes = new IdentityHashMap<>();
 
     private Layout(Shape shape, int id) {
         this.shape = shape;
         this.id = id;
         this.kind = kindOf(shape);
-        this.mutable = kind == Kind.COPIED || isCollection();
+        this.holdsArrays = kind == Kind.COPIED;
+        this.mutable = holdsArrays || isCollection();
     }
 
     /** Returns all layouts of a state by {@link #id}. The first is that of the state itself. */
@@ -60,8 +65,10 @@ final class Layout {
             changed = false;
             for (Layout layout : all) {
                 for (Layout part : layout.parts) {
-                    if (part.mutable && !layout.mutable) {
+                    if ((part.mutable && !layout.mutable)
+                            || (part.holdsArrays && !layout.holdsArrays)) {
                         layout.mutable = true;
+                        layout.holdsArrays |= part.holdsArrays;
                         changed = true;
                     }
                 }
@@ -84,7 +91,7 @@ final class Layout {
         } else if (shape instanceof KeyedShape keyed) {
             return keyed.values() == null ? Kind.SET : Kind.MAP;
         }
-        return Kind.COPIED;
+        throw new IllegalStateException("no layout for " + shape.getClass());
     }
 
     private static Layout build(Shape shape, List<Layout> all, Map<Shape, Layout> named) {

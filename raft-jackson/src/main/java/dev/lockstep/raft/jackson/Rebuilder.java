@@ -1,12 +1,12 @@
 package dev.lockstep.raft.jackson;
 
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,21 +16,44 @@ import org.jspecify.annotations.Nullable;
  * state that a constructor refuses thus fails the snapshot, instead of replacing the log with a
  * snapshot that cannot be loaded. Large collections become {@link CapturedViews}, which rebuild one
  * element at a time, so the heap does not hold the state twice.
+ *
+ * <p>Values that can hold arrays are rebuilt only for that check, and written as {@link StandIns}.
+ * They refer to the state's own arrays, since they would otherwise keep a copy of each.
  */
 final class Rebuilder {
     /** A collection with fewer slots is copied, so that a constructor gets the usual classes. */
     private static final int MIN_VIEW_SLOTS = 1024;
 
     private final Capture capture;
+    private final ArrayStore arrays;
+    private final ObjIntConsumer<Layout> copiedArrays;
     private final boolean views;
 
-    private Rebuilder(Capture capture, boolean views) {
+    /**
+     * Creates the rebuilder of one snapshot.
+     *
+     * @param copiedArrays receives the place and slot of each array that a constructor copies
+     */
+    Rebuilder(Capture capture, ArrayStore arrays, ObjIntConsumer<Layout> copiedArrays) {
+        this(capture, arrays, copiedArrays, true);
+    }
+
+    private Rebuilder(
+            Capture capture,
+            ArrayStore arrays,
+            ObjIntConsumer<Layout> copiedArrays,
+            boolean views) {
         this.capture = capture;
+        this.arrays = arrays;
+        this.copiedArrays = copiedArrays;
         this.views = views;
     }
 
-    static Object state(Capture capture) {
-        return Objects.requireNonNull(new Rebuilder(capture, true).at(capture.root, 0));
+    /** Passes the records that can hold arrays through their constructors. */
+    void checkArrayHolders() {
+        if (capture.root.holdsArrays) {
+            Object unused = at(capture.root, 0);
+        }
     }
 
     @Nullable Object at(Layout declared, int slot) {
@@ -44,7 +67,8 @@ final class Rebuilder {
                 case RECORD -> record(layout, value, slot);
                 case OPTIONAL -> Optional.ofNullable(at(layout.parts[0], slot + 1));
                 case SEQUENCE, SET, MAP -> collection(layout, capture.resolve(slot));
-                case COPIED, SCALAR, SEALED -> layout.shape.copy(capture.value(slot + 1));
+                case COPIED, SCALAR, SEALED ->
+                        capture.value(slot + 1) instanceof byte[] copy ? copy.clone() : value;
             };
         } catch (RuntimeException e) {
             throw StatePath.failure(capture, slot, e);
@@ -67,62 +91,78 @@ final class Rebuilder {
             return original;
         }
         try {
-            return ((RecordShape) layout.shape).create(values);
+            return layout.holdsArrays
+                    ? arrayHolder(layout, original, slot, values)
+                    : ((RecordShape) layout.shape).create(values);
         } catch (IllegalArgumentException e) {
             if (!views) {
                 throw e;
             }
             // The constructor may modify its arguments, which a restore allows.
-            return new Rebuilder(capture, false).record(layout, original, slot);
+            return new Rebuilder(capture, arrays, copiedArrays, false)
+                    .record(layout, original, slot);
         }
+    }
+
+    /** Gives the constructor the captured contents, and returns a record without them if it can. */
+    @SuppressWarnings("ReferenceEquality") // a copy is recognized by its identity
+    private Object arrayHolder(
+            Layout layout, Object original, int slot, @Nullable Object[] values) {
+        @Nullable Object[] loaded = values.clone();
+        int[] arraySlots = new int[values.length];
+        boolean onlyArrays = true;
+        for (int i = 0, at = slot + 1; i < values.length; i++) {
+            if (layout.parts[i].mutable) {
+                if (values[i] instanceof byte[] array) {
+                    arraySlots[i] = at;
+                    if (array == capture.value(at)) {
+                        loaded[i] =
+                                Objects.requireNonNullElse(
+                                        arrays.load(capture.original(at + 1), array.length), array);
+                    }
+                } else {
+                    onlyArrays &= capture.isConstant(at);
+                }
+                at = capture.next(at);
+            }
+        }
+        RecordShape shape = (RecordShape) layout.shape;
+        Object record = shape.create(loaded);
+        boolean copies = false;
+        for (int i = 0; i < values.length; i++) {
+            if (arraySlots[i] > 0 && layout.components[i].of(record) != loaded[i]) {
+                copies = true;
+                copiedArrays.accept(layout.parts[i], arraySlots[i]);
+            }
+        }
+        if (onlyArrays) {
+            return original;
+        }
+        // A constructor that copies an array might also erase it, so it never gets the state's own.
+        return copies || Arrays.equals(loaded, values) ? record : shape.create(values);
     }
 
     private Object collection(Layout layout, int slot) {
-        boolean large = views && capture.next(slot) - slot >= MIN_VIEW_SLOTS;
-        if (layout.shape instanceof KeyedShape keyed) {
-            // Mutable keys can have become equal, which only a real set or map reveals.
-            if (large && keyed.declared() == Order.CANONICAL && !layout.parts[0].mutable) {
-                return keyedView(layout, slot);
-            }
-        } else if (large && !((SequenceShape) layout.shape).isQueue()) {
-            int[] items = items(layout, slot);
-            return CapturedViews.list(items.length, i -> at(layout.parts[0], items[i]));
+        // Mutable keys can have become equal, which only a real set or map reveals.
+        boolean suitsView =
+                layout.shape instanceof KeyedShape keyed
+                        ? keyed.declared() == Order.CANONICAL && !layout.parts[0].mutable
+                        : !((SequenceShape) layout.shape).isQueue();
+        if (!views || !suitsView || capture.next(slot) - slot < MIN_VIEW_SLOTS) {
+            return copy(layout, slot);
         }
-        return copy(layout, slot);
-    }
-
-    private int[] items(Layout layout, int slot) {
-        int[] items = new int[capture.count(layout, slot)];
-        for (int i = 0, at = Capture.firstItem(layout, slot); i < items.length; i++) {
-            items[i] = at;
-            at = capture.next(layout.kind == Layout.Kind.MAP ? capture.next(at) : at);
-        }
-        return items;
-    }
-
-    private Object keyedView(Layout layout, int slot) {
-        Shape keys = layout.parts[0].shape;
-        Order order = capture.order(slot);
-        List<CapturedViews.Item> items = new ArrayList<>();
-        for (int at : items(layout, slot)) {
-            items.add(new CapturedViews.Item(capture.value(at), at + 1));
-        }
-        if (order == Order.CANONICAL) {
-            items.sort((a, b) -> keys.compare(a.key(), b.key()));
-            for (int i = 1; i < items.size(); i++) {
-                if (keys.compare(items.get(i - 1).key(), items.get(i).key()) == 0) {
-                    throw new IllegalArgumentException("a set or map has the same key twice");
-                }
+        if (layout.holdsArrays) { // no writer will read this view
+            int last = layout.parts.length - 1;
+            for (int at : capture.items(layout, slot)) {
+                Object unused = at(layout.parts[last], at + last);
             }
         }
-        return layout.kind == Layout.Kind.SET
-                ? CapturedViews.set(items, order, keys)
-                : CapturedViews.map(items, order, keys, at -> at(layout.parts[1], at));
+        return CapturedViews.of(capture, layout, slot, this::at);
     }
 
     private Object copy(Layout layout, int slot) {
         Layout first = layout.parts[0];
-        int[] items = items(layout, slot);
+        int[] items = capture.items(layout, slot);
         if (layout.kind == Layout.Kind.SEQUENCE) {
             Collection<@Nullable Object> sequence = ((SequenceShape) layout.shape).empty();
             for (int at : items) {

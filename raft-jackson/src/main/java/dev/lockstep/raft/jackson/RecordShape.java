@@ -37,6 +37,9 @@ final class RecordShape extends Shape {
     record Component(String name, Field field, Shape shape, boolean nullable) {
         // An accessor may be overridden to return something other than the stored value.
         @Nullable Object of(Object record) {
+            if (record instanceof StandIns.OfRecord standIn) {
+                return standIn.get(this);
+            }
             try {
                 return field.get(record);
             } catch (IllegalAccessException e) {
@@ -142,6 +145,9 @@ final class RecordShape extends Shape {
                 component.shape().write(value, out, purpose);
             }
         }
+        if (record instanceof StandIns.OfRecord standIn) {
+            standIn.writeMark(out);
+        }
         out.writeEndObject();
     }
 
@@ -190,7 +196,7 @@ final class RecordShape extends Shape {
         if (purpose == Purpose.STATE && !warnedOfChangedValue) {
             warnOfChangedValue(record, values);
         }
-        return record;
+        return in instanceof SnapshotParser snapshot ? snapshot.shared(record) : record;
     }
 
     private @Nullable Object partOf(@Nullable Object record, Component component) {

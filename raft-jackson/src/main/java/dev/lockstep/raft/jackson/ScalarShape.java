@@ -269,6 +269,10 @@ final class ScalarShape<T> extends Shape {
 
     @Override
     void writeValue(Object value, JsonGenerator out, Purpose purpose) throws IOException {
+        if (value instanceof StandIns.OfArray array) {
+            array.write(out);
+            return;
+        }
         String text = purpose == Purpose.STATE ? text(value) : format.apply(type.cast(value));
         if (syntax == Syntax.CHECKED_STRING) {
             if (purpose != Purpose.RESULT && !parse.apply(text).equals(value)) {
@@ -301,6 +305,12 @@ final class ScalarShape<T> extends Shape {
             throw new IllegalArgumentException(
                     "expected " + type.getSimpleName() + " but found " + token);
         }
+        if (type == byte[].class && in instanceof SnapshotParser snapshot) {
+            byte[] marked = snapshot.markedArray();
+            if (marked != null) {
+                return marked;
+            }
+        }
         T value = parse.apply(in.getText());
         if (purpose == Purpose.REQUEST
                 && value instanceof BigDecimal decimal
@@ -322,7 +332,9 @@ final class ScalarShape<T> extends Shape {
 
     @Override
     int compareValues(Object a, Object b) {
-        return order.compare(type.cast(a), type.cast(b));
+        return a instanceof StandIns.OfArray array
+                ? array.compareTo((StandIns.OfArray) b)
+                : order.compare(type.cast(a), type.cast(b));
     }
 
     @Override

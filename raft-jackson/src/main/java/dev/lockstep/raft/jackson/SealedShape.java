@@ -47,7 +47,12 @@ final class SealedShape extends Shape {
 
     private Subtype subtypeOf(Object value) {
         Subtype subtype =
-                byClass.get(value instanceof Enum<?> e ? e.getDeclaringClass() : value.getClass());
+                byClass.get(
+                        value instanceof Enum<?> e
+                                ? e.getDeclaringClass()
+                                : value instanceof StandIns.OfRecord record
+                                        ? record.type()
+                                        : value.getClass());
         if (subtype == null) {
             throw new IllegalArgumentException(
                     value.getClass().getName() + " is not a " + type.getName());

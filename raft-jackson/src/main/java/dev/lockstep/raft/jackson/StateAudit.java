@@ -2,6 +2,7 @@ package dev.lockstep.raft.jackson;
 
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -11,7 +12,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -40,6 +40,11 @@ final class StateAudit {
 
     private record Place(Layout layout, boolean heldTwice) {}
 
+    private interface Visitor {
+        /** Returns whether to visit the value's contents too. */
+        boolean visit(Layout layout, int slot);
+    }
+
     private final Map<Place, String> findings = new LinkedHashMap<>();
 
     /** Returns the warnings so far. */
@@ -47,7 +52,13 @@ final class StateAudit {
         return List.copyOf(findings.values());
     }
 
-    void check(Capture capture) {
+    /**
+     * Reports the findings of a capture.
+     *
+     * @return the arrays, and the records that can hold arrays, that the state holds more than
+     *     once, by identity. A snapshot keeps those shared
+     */
+    Set<Object> check(Capture capture) {
         // An identity map of all collections would need several times the heap of the capture, so
         // a first pass finds the few identity hashes that occur twice.
         IntStream.Builder identities = IntStream.builder();
@@ -61,9 +72,10 @@ final class StateAudit {
                         hashed.add(layout);
                         report(new Place(layout, false), () -> hashTable(capture, slot));
                     }
-                    if (isModifiable(capture, slot)) {
+                    if (identityMatters(capture, layout, slot)) {
                         identities.add(System.identityHashCode(capture.value(slot)));
                     }
+                    return true;
                 });
         int[] sorted = identities.build().toArray();
         Arrays.sort(sorted);
@@ -72,26 +84,40 @@ final class StateAudit {
                         .filter(i -> sorted[i] == sorted[i - 1])
                         .map(i -> sorted[i])
                         .toArray();
-        if (repeated.length > 0) {
-            findHeldTwice(capture, repeated);
-        }
+        return repeated.length == 0 ? Set.of() : findHeldTwice(capture, repeated);
     }
 
-    private void findHeldTwice(Capture capture, int[] identities) {
+    private Set<Object> findHeldTwice(Capture capture, int[] identities) {
         IdentityHashMap<Object, Integer> first = new IdentityHashMap<>();
+        Set<Object> shared = Collections.newSetFromMap(new IdentityHashMap<>());
         visitAll(
                 capture,
                 (layout, slot) -> {
                     Object value = capture.original(slot);
-                    if (isModifiable(capture, slot)
-                            && Arrays.binarySearch(identities, System.identityHashCode(value))
-                                    >= 0) {
-                        Integer other = first.putIfAbsent(value, slot);
-                        if (other != null) {
-                            report(new Place(layout, true), () -> heldTwice(capture, other, slot));
-                        }
+                    if (!identityMatters(capture, layout, slot)
+                            || Arrays.binarySearch(identities, System.identityHashCode(value))
+                                    < 0) {
+                        return true;
                     }
+                    Integer other = first.putIfAbsent(value, slot);
+                    if (other != null && layout.isCollection()) {
+                        report(new Place(layout, true), () -> heldTwice(capture, other, slot));
+                    } else if (other != null) {
+                        shared.add(value);
+                        return false;
+                    }
+                    return true;
                 });
+        return shared;
+    }
+
+    /** Reports an array that a restore cannot keep shared. */
+    void sharedArrayIsCopied(Capture capture, Layout place, int slot) {
+        report(
+                new Place(place, true),
+                () ->
+                        StatePath.of(capture, slot)
+                                + " is an array that the state also holds outside this record, but the record's constructor copies it, so a restore yields two. If apply modifies it or compares it by identity, as a record's equals does, a restored replica diverges. Hold the record in both places, or remove the copy");
     }
 
     private synchronized void report(Place place, Supplier<String> warning) {
@@ -119,11 +145,13 @@ final class StateAudit {
                 + " diverges. Store a copy, or an immutable collection";
     }
 
+    private static boolean identityMatters(Capture capture, Layout layout, int slot) {
+        return !layout.isCollection() || isModifiable(capture, slot);
+    }
+
     private static boolean isModifiable(Capture capture, int slot) {
         Object value = capture.original(slot);
-        if (value instanceof byte[] bytes) {
-            return bytes.length > 0;
-        }
+
         return (value instanceof Collection<?> || value instanceof Map<?, ?>)
                 && !READ_ONLY.get(value.getClass());
     }
@@ -164,28 +192,27 @@ final class StateAudit {
         return true;
     }
 
-    /** Visits the slots of all collections and arrays. */
-    private static void visitAll(Capture capture, ObjIntConsumer<Layout> visitor) {
+    /** Visits the slots of all collections, arrays, and records that can hold arrays. */
+    private static void visitAll(Capture capture, Visitor visitor) {
         visit(capture, capture.root, 0, new HashSet<>(), visitor);
     }
 
     private static void visit(
-            Capture capture,
-            Layout declared,
-            int slot,
-            Set<Integer> followed,
-            ObjIntConsumer<Layout> visitor) {
+            Capture capture, Layout declared, int slot, Set<Integer> followed, Visitor visitor) {
         if (!declared.mutable || capture.value(slot) == null) {
             return;
         }
         Layout layout = declared.of(capture.value(slot));
-        if (layout.isCollection() || layout.kind == Layout.Kind.COPIED) {
-            visitor.accept(layout, slot);
+        boolean visited =
+                layout.isCollection()
+                        || (layout.holdsArrays && layout.kind != Layout.Kind.OPTIONAL);
+        if ((visited && !visitor.visit(layout, slot)) || layout.kind == Layout.Kind.COPIED) {
+            return;
         }
         int start = capture.resolve(slot);
-        // One more visit shows all that a shared read-only collection makes the state hold twice.
-        if (layout.kind == Layout.Kind.COPIED
-                || (start != slot && (isModifiable(capture, slot) || !followed.add(start)))) {
+        // One more visit shows all that a shared collection makes the state hold twice.
+        if (start != slot
+                && ((isModifiable(capture, slot) && !layout.holdsArrays) || !followed.add(start))) {
             return;
         }
         int at = Capture.firstItem(layout, start);

@@ -1,10 +1,5 @@
 package dev.lockstep.raft.jackson;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -41,7 +36,6 @@ final class StateDigest {
     private static final int MIN_REMEMBERED_WORK = 64;
 
     private static final int MAX_REMEMBERED = 1 << 16;
-    private static final JsonFactory JSON = new JsonFactory();
 
     private final Capture capture;
 
@@ -118,7 +112,7 @@ final class StateDigest {
         long hash =
                 switch (layout.kind) {
                     case SCALAR -> ofLeaf(layout.shape, value);
-                    case COPIED -> ofLeaf(layout.shape, capture.original(slot + 1));
+                    case COPIED -> (Long) capture.original(slot + 1);
                     case RECORD -> ofRecord(layout, value, slot);
                     case SEALED -> {
                         int part = layout.subtypeOf(value);
@@ -206,27 +200,17 @@ final class StateDigest {
             return combine(id.getMostSignificantBits(), id.getLeastSignificantBits());
         } else if (value instanceof BigDecimal decimal) {
             // Its toString would keep the text in the state's heap.
-            return combine(decimal.scale(), ofBytes(decimal.unscaledValue().toByteArray()));
-        } else if (value instanceof byte[] bytes) {
-            return ofBytes(bytes);
+            byte[] digits = decimal.unscaledValue().toByteArray();
+            work += digits.length / Long.BYTES;
+            return combine(decimal.scale(), ofBytes(digits));
         }
-        String text = shape instanceof ScalarShape<?> s ? s.text(value) : json(shape, value);
+        String text = ((ScalarShape<?>) shape).text(value);
         work += text.length() / Long.BYTES;
         return ofText(text);
     }
 
-    private static String json(Shape shape, Object value) {
-        StringWriter text = new StringWriter();
-        try (JsonGenerator out = JSON.createGenerator(text)) {
-            shape.writeValue(value, out, Purpose.STATE);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return text.toString();
-    }
-
-    private long ofBytes(byte[] bytes) {
-        work += bytes.length / Long.BYTES;
+    /** Returns the hash of an array, which a capture for this class holds instead of a copy. */
+    static long ofBytes(byte[] bytes) {
         ByteBuffer buffer = ByteBuffer.wrap(bytes);
         long hash = bytes.length;
         while (buffer.remaining() >= Long.BYTES) {

@@ -98,8 +98,13 @@ class RestoredSharingTest {
     }
 
     @Test
-    void arraysAreNotShared() {
-        List<Item> images = restored(Collections.nCopies(3, new Image(new byte[1])));
+    void equalArraysAreNotShared() {
+        List<Item> images =
+                restored(
+                        List.of(
+                                new Image(new byte[1]),
+                                new Image(new byte[1]),
+                                new Image(new byte[1])));
         assertThat(instances(images.stream().map(image -> ((Image) image).bytes()).toList()))
                 .isEqualTo(3);
     }

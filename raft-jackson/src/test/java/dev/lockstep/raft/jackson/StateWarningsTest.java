@@ -32,8 +32,6 @@ class StateWarningsTest {
 
     record Lists(List<List<String>> first, List<List<String>> second) {}
 
-    record Files(List<byte[]> contents) {}
-
     record Week(Map<DayOfWeek, Integer> hours) {}
 
     private static List<String> warnings(Record state) {
@@ -83,11 +81,6 @@ class StateWarningsTest {
                 .singleElement()
                 .asString()
                 .startsWith("Lists.second[0] is the same object as Lists.first[1]");
-        byte[] bytes = {1};
-        assertThat(warnings(new Files(List.of(bytes, bytes))))
-                .singleElement()
-                .asString()
-                .startsWith("Files.contents[1] is the same object as Files.contents[0]");
     }
 
     @Test
