@@ -146,7 +146,7 @@ final class BenchedCore implements Effect.Runner {
     public void snapshots(Effect.Snapshots effect) {}
 
     @Override
-    public void statesDiffer(Effect.StatesDiffer effect) {}
+    public void statesCompared(Effect.StatesCompared effect) {}
 
     @Override
     public void roleChanged(Effect.RoleChanged effect) {}

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.core;
 
+import dev.lockstep.raft.core.divergence.Standing;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Refusal;
@@ -257,6 +258,8 @@ public final class RaftCore {
             roles.current().onResign();
         } else if (event instanceof Event.CompareStates) {
             roles.current().onCompareStates();
+        } else if (event instanceof Event.CompareUrgently urgent) {
+            roles.current().onCompareUrgently(urgent.afterIndex());
         } else if (event instanceof Event.Closed) {
             announceClose();
         } else if (event instanceof Event.Disconnected disconnected) {
@@ -589,6 +592,18 @@ public final class RaftCore {
      */
     public boolean isDistrusted() {
         return state.isDistrusted();
+    }
+
+    /** Returns what the comparisons after an index say about a replica. Only a leader knows. */
+    public Standing standing(ReplicaId replica, long afterIndex) {
+        return roles.current() instanceof Leader leading && roles.fault() == null
+                ? leading.standing(replica, afterIndex)
+                : Standing.PENDING;
+    }
+
+    /** Returns whether the group's history has an application command, as far as is known here. */
+    public boolean hasCommands() {
+        return state.log.commands().hasSeen();
     }
 
     /** Returns an upper bound on every timestamp that has been in the log. */

@@ -18,6 +18,7 @@ public sealed interface Message
                 ProposalReply,
                 RequestChange,
                 CountCopies,
+                CheckState,
                 Resignation,
                 ReplicaClosed,
                 ReachProbe,

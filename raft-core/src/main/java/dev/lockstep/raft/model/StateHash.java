@@ -27,9 +27,8 @@ public record StateHash(
         /** The hash of the applied entries. */
         LOG,
         /**
-         * The hash of the session table, which counts as 0 beside that of a {@code StateHasher}.
-         * Those comparisons follow every restart, and must not halt a replica whose state is right
-         * because its release words a retained result differently.
+         * The hash of the session table, which counts as 0 beside that of a {@code StateHasher}. A
+         * difference is only logged, because a release may word a retained result differently.
          */
         SESSIONS,
         /** The state machine's own hash. */

@@ -58,6 +58,11 @@ final class OpenGroup implements RaftGroup {
     }
 
     @Override
+    public boolean hasBeenReady() {
+        return handle.catchUp().hasCaughtUp();
+    }
+
+    @Override
     public Set<NodeId> formerMembers() {
         return handle.view().formerMembers();
     }

@@ -154,6 +154,9 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      * From then on, even {@link ReadLevel#LOCAL} reads reflect those commands. A witness has no
      * state and is ready once it knows a leader.
      *
+     * <p>If the state machine offers a hash, a replica that has just opened is ready only once its
+     * state has been compared with the other replicas', unless that is not possible.
+     *
      * @return a future, without a timeout, that completes with the applied index, or fails with
      *     {@link NotDone} if the replica closes or halts
      */
@@ -169,6 +172,14 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      */
     default boolean isPending() {
         return false;
+    }
+
+    /**
+     * Returns whether this replica has been ready since it was opened, as {@link #awaitReady}
+     * defines it. Does not block.
+     */
+    default boolean hasBeenReady() {
+        return true;
     }
 
     /**

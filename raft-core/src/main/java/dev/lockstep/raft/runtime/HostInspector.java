@@ -233,6 +233,9 @@ public final class HostInspector {
         if (unapplied > maxUnapplied) {
             return "has " + unapplied + " committed entries to apply";
         }
+        if (view.comparisonWait() != null) {
+            return view.comparisonWait();
+        }
         return group.catchUp().hasCaughtUp()
                 ? null
                 : "has not yet applied everything that was committed when it was opened";

@@ -337,8 +337,10 @@ final class CoreServer implements Effect.Runner, SnapshotTask.Runner {
     }
 
     @Override
-    public void statesDiffer(Effect.StatesDiffer effect) {
-        throw new AssertionError(effect);
+    public void statesCompared(Effect.StatesCompared effect) {
+        if (effect.outcome() != Effect.StatesCompared.Outcome.AGREED) {
+            throw new AssertionError(effect);
+        }
     }
 
     @Override

@@ -33,7 +33,7 @@ abstract class DefaultEffectRunner implements Effect.Runner {
     }
 
     @Override
-    public void statesDiffer(Effect.StatesDiffer effect) {
+    public void statesCompared(Effect.StatesCompared effect) {
         onEffect(effect);
     }
 

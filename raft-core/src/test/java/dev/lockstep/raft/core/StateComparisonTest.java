@@ -5,8 +5,11 @@ import static dev.lockstep.raft.core.CoreProbe.witness;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.groups.Tuple.tuple;
 
+import dev.lockstep.raft.core.divergence.Standing;
 import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Effect.StatesCompared.Outcome;
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.StateReport;
 import dev.lockstep.raft.message.StateVerdict;
@@ -55,6 +58,16 @@ class StateComparisonTest {
         return probe.core.fault().code();
     }
 
+    private static List<Outcome> outcomes(CoreProbe leader) {
+        return leader.effects(Effect.StatesCompared.class).stream()
+                .map(Effect.StatesCompared::outcome)
+                .toList();
+    }
+
+    private static StateHash machine(long index, long hash) {
+        return new StateHash(index, 11, 22, true, hash);
+    }
+
     @Test
     void leaderRequestsAComparisonAfterEveryMultipleOfItsInterval() {
         CoreProbe leader =
@@ -99,12 +112,12 @@ class StateComparisonTest {
         CoreProbe leader = leaderOf(3);
         own(leader, RIGHT);
         report(leader, 2, RIGHT);
-        assertThat(leader.effects(Effect.StatesDiffer.class)).isEmpty();
+        assertThat(leader.effects(Effect.StatesCompared.class)).isEmpty();
         report(leader, 3, OTHER_MACHINE);
         assertThat(leader.sentTo(3, StateVerdict.class))
                 .containsExactly(new StateVerdict(TERM, Part.MACHINE, RIGHT));
         assertThat(leader.sent(StateVerdict.class)).isEmpty();
-        List<Effect.StatesDiffer> alarms = leader.effects(Effect.StatesDiffer.class);
+        List<Effect.StatesCompared> alarms = leader.effects(Effect.StatesCompared.class);
         assertThat(alarms).hasSize(1);
         assertThat(alarms.get(0).index()).isEqualTo(40);
         assertThat(alarms.get(0).evidence())
@@ -155,9 +168,11 @@ class StateComparisonTest {
         CoreProbe leader = leaderOf(3);
         own(leader, RIGHT);
         report(leader, 2, OTHER_LOG);
-        assertThat(leader.effects(Effect.StatesDiffer.class)).hasSize(1);
+        assertThat(leader.effects(Effect.StatesCompared.class)).hasSize(1);
         report(leader, 3, new StateHash(40, 13, 22, true, 33));
-        assertThat(leader.effects(Effect.StatesDiffer.class)).as("once").isEmpty();
+        assertThat(leader.effects(Effect.StatesCompared.class))
+                .extracting(Effect.StatesCompared::outcome, Effect.StatesCompared::isFirstAlarm)
+                .containsExactly(tuple(Outcome.NO_MAJORITY, false));
         assertThat(leader.sent(StateVerdict.class)).isEmpty();
         assertThat(leader.core.role()).isEqualTo(Role.LEADER);
     }
@@ -167,7 +182,7 @@ class StateComparisonTest {
         CoreProbe leader = leaderOf(2);
         own(leader, RIGHT);
         report(leader, 2, OTHER_MACHINE);
-        assertThat(leader.effects(Effect.StatesDiffer.class)).hasSize(1);
+        assertThat(leader.effects(Effect.StatesCompared.class)).hasSize(1);
         assertThat(leader.sent(StateVerdict.class)).isEmpty();
         assertThat(leader.core.role()).isEqualTo(Role.LEADER);
     }
@@ -180,12 +195,6 @@ class StateComparisonTest {
         report(leader, 3, new StateHash(40, 12, 23, true, 34));
         assertThat(leader.sentTo(3, StateVerdict.class))
                 .containsExactly(new StateVerdict(TERM, Part.LOG, RIGHT));
-        CoreProbe another = leaderOf(3);
-        own(another, RIGHT);
-        report(another, 2, RIGHT);
-        report(another, 3, OTHER_SESSIONS);
-        assertThat(another.sentTo(3, StateVerdict.class))
-                .containsExactly(new StateVerdict(TERM, Part.SESSIONS, RIGHT));
     }
 
     @Test
@@ -194,12 +203,12 @@ class StateComparisonTest {
         own(leader, RIGHT);
         report(leader, 2, NO_MACHINE);
         report(leader, 3, RIGHT);
-        assertThat(leader.effects(Effect.StatesDiffer.class)).isEmpty();
+        assertThat(outcomes(leader)).noneMatch(Outcome::isAlarm);
         CoreProbe another = leaderOf(3);
         own(another, RIGHT);
         report(another, 2, NO_MACHINE);
         report(another, 3, OTHER_MACHINE);
-        assertThat(another.effects(Effect.StatesDiffer.class)).as("one against one").hasSize(1);
+        assertThat(another.effects(Effect.StatesCompared.class)).as("one against one").hasSize(1);
         assertThat(another.sent(StateVerdict.class)).isEmpty();
     }
 
@@ -221,7 +230,7 @@ class StateComparisonTest {
         StateHash later = new StateHash(80, 44, 22, true, 55);
         report(leader, 2, later);
         report(leader, 3, later);
-        assertThat(leader.effects(Effect.StatesDiffer.class)).isEmpty();
+        assertThat(leader.effects(Effect.StatesCompared.class)).isEmpty();
         own(leader, later);
         assertThat(leader.core.role()).isEqualTo(Role.LEADER);
     }
@@ -265,10 +274,136 @@ class StateComparisonTest {
         own(leader, RIGHT);
         report(leader, 2, RIGHT);
         report(leader, 3, OTHER_MACHINE);
+        assertThat(outcomes(leader))
+                .as("no witness has responded")
+                .containsExactly(Outcome.NEEDED_FOR_QUORUM);
+        leader.receive(witness(4), new AppendAccepted(TERM, leader.core.lastIndex(), 0));
+        report(leader, 3, OTHER_MACHINE);
         assertThat(leader.sentTo(3, StateVerdict.class)).hasSize(1);
     }
 
+    @Test
+    void retainedResultsHaltNothingAndHideNothing() {
+        CoreProbe leader = leaderOf(3);
+        own(leader, RIGHT);
+        report(leader, 2, RIGHT);
+        report(leader, 3, OTHER_SESSIONS);
+        assertThat(outcomes(leader)).containsExactly(Outcome.RESULTS_DIFFER, Outcome.AGREED);
+        assertThat(leader.sent(StateVerdict.class)).isEmpty();
+
+        own(leader, machine(80, 1));
+        report(leader, 2, new StateHash(80, 11, 23, true, 1));
+        report(leader, 3, new StateHash(80, 11, 24, true, 2));
+        assertThat(leader.sentTo(3, StateVerdict.class)).hasSize(1);
+    }
+
+    @Test
+    void minorityIsNotAnnouncedAsAMissingMajority() {
+        CoreProbe leader = leaderOf(3);
+        own(leader, RIGHT);
+        report(leader, 3, OTHER_MACHINE);
+        report(leader, 2, RIGHT);
+        assertThat(outcomes(leader)).containsExactly(Outcome.UNDECIDED, Outcome.OUTVOTED);
+    }
+
+    // ---- the quorum ----
+
+    @Test
+    void secondReplicaOfThreeIsOnlyReported() {
+        CoreProbe leader = leaderOf(3);
+        own(leader, machine(40, 1));
+        report(leader, 2, machine(40, 2));
+        own(leader, machine(80, 4));
+        report(leader, 2, machine(80, 3));
+        report(leader, 3, machine(40, 1));
+        report(leader, 3, machine(80, 3));
+
+        assertThat(leader.sentTo(2, StateVerdict.class)).hasSize(1);
+        assertThat(outcomes(leader)).endsWith(Outcome.OUTVOTED, Outcome.NEEDED_FOR_QUORUM);
+        assertThat(leader.core.role()).isEqualTo(Role.LEADER);
+    }
+
+    @Test
+    void replicaIsOnlyReportedWhileAnotherIsDown() {
+        CoreProbe leader = leaderOf(3);
+        own(leader, RIGHT);
+        report(leader, 2, RIGHT);
+        leader.event(new Event.Disconnected(id(2).node()));
+        report(leader, 3, OTHER_MACHINE);
+
+        assertThat(leader.sent(StateVerdict.class)).isEmpty();
+        assertThat(outcomes(leader)).containsExactly(Outcome.NEEDED_FOR_QUORUM);
+    }
+
+    @Test
+    void differenceThatHasPassedHaltsNothing() {
+        CoreProbe leader = leaderOf(3);
+        own(leader, machine(40, 1));
+        report(leader, 2, machine(40, 2));
+        own(leader, machine(80, 3));
+        report(leader, 2, machine(80, 3));
+        report(leader, 3, machine(40, 1));
+
+        assertThat(leader.sent(StateVerdict.class)).isEmpty();
+    }
+
+    // ---- a replica that has just opened ----
+
+    @Test
+    void standingRestsOnComparisonsAfterTheIndex() {
+        CoreProbe leader = leaderOf(3);
+        own(leader, RIGHT);
+        report(leader, 2, RIGHT);
+
+        assertThat(leader.core.standing(id(2), 39)).isEqualTo(Standing.CLEARED);
+        assertThat(leader.core.standing(id(2), 40)).isEqualTo(Standing.PENDING);
+        assertThat(leader.core.standing(id(3), 39)).isEqualTo(Standing.PENDING);
+    }
+
+    @Test
+    void replicaIsHeldOnlyByOthersThatAgree() {
+        CoreProbe leader = leaderOf(3);
+        own(leader, machine(40, 1));
+        report(leader, 2, machine(40, 2));
+        assertThat(leader.core.standing(id(2), 0)).isEqualTo(Standing.PENDING);
+        leader.event(new Event.Disconnected(id(3).node()));
+        assertThat(leader.core.standing(id(2), 0)).isEqualTo(Standing.DIFFERS);
+        report(leader, 3, machine(40, 3));
+        assertThat(leader.core.standing(id(2), 0)).isEqualTo(Standing.CLEARED);
+    }
+
+    @Test
+    void leaderServesIfBothReplicasHaveJustOpened() {
+        CoreProbe leader = leaderOf(2);
+        own(leader, RIGHT);
+        report(leader, 2, OTHER_MACHINE);
+
+        assertThat(leader.core.standing(id(1), 0)).isEqualTo(Standing.DIFFERS);
+        assertThat(leader.core.standing(id(2), 0)).isEqualTo(Standing.DIFFERS);
+        assertThat(leader.core.standing(id(1), 0)).isEqualTo(Standing.CLEARED);
+    }
+
+    @Test
+    void requestsForTheSameIndexShareOneUrgentComparison() {
+        CoreProbe leader = leaderOf(3);
+        long last = leader.core.lastIndex();
+        leader.event(new Event.CompareUrgently(last));
+        leader.event(new Event.CompareUrgently(last));
+        assertThat(leader.core.lastIndex()).isEqualTo(last + 1);
+        leader.event(new Event.CompareUrgently(last + 1));
+        assertThat(leader.core.lastIndex()).isEqualTo(last + 2);
+    }
+
     // ---- the replica that receives a verdict ----
+
+    @Test
+    void verdictOfAnEarlierVersionOnTheSessionsIsIgnored() {
+        CoreProbe follower = followerOfTwo();
+        own(follower, OTHER_SESSIONS);
+        follower.receive(2, new StateVerdict(TERM, Part.SESSIONS, RIGHT));
+
+        assertThat(follower.core.role()).isEqualTo(Role.FOLLOWER);
+    }
 
     private static CoreProbe followerOfTwo() {
         CoreProbe follower = CoreProbe.follower(3, TERM, 1, 2);
@@ -279,8 +414,8 @@ class StateComparisonTest {
     @Test
     void replicaHaltsOnAVerdictThatItsOwnHashConfirms() {
         CoreProbe follower = followerOfTwo();
-        own(follower, OTHER_SESSIONS);
-        follower.receive(2, new StateVerdict(TERM, Part.SESSIONS, RIGHT));
+        own(follower, OTHER_MACHINE);
+        follower.receive(2, new StateVerdict(TERM, Part.MACHINE, RIGHT));
         assertThat(halted(follower)).isEqualTo(Fault.Code.STATE_DIVERGED);
         assertThat(follower.effects(Effect.Halt.class)).hasSize(1);
     }

@@ -120,6 +120,21 @@ record GroupSafety(
                 needed.add(voter);
             }
         }
+        // A deploy that changes the state must stop at its first host, also in a large group.
+        List<String> unconfirmed =
+                voters.stream()
+                        .filter(
+                                voter ->
+                                        replicas.containsKey(voter)
+                                                && replicas.get(voter).unconfirmed())
+                        .toList();
+        if (!unconfirmed.isEmpty()) {
+            needed.addAll(healthy);
+            reason +=
+                    "; the state of "
+                            + String.join(", ", unconfirmed)
+                            + " differs or has not been compared yet";
+        }
         List<String> promoted =
                 members.joining().stream().filter(led.caughtUp()::contains).toList();
         if (!promoted.isEmpty()) {

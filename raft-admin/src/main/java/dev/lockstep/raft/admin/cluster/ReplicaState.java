@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param caughtUp on a leader, the other members that keep up with it
  * @param responsive those of {@code caughtUp} that have just responded and report no stall
  * @param halted whether its state machine has failed, so that it neither votes nor stores entries
+ * @param unconfirmed whether it has diverged, or has just opened and may yet turn out to have
  */
 public record ReplicaState(
         long term,
@@ -25,7 +26,8 @@ public record ReplicaState(
         boolean runsOnWitness,
         Set<String> caughtUp,
         Set<String> responsive,
-        boolean halted) {
+        boolean halted,
+        boolean unconfirmed) {
     public ReplicaState {
         Objects.requireNonNull(caughtUp, "caughtUp");
         Objects.requireNonNull(responsive, "responsive");

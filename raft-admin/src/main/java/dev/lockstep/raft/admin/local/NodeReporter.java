@@ -98,12 +98,16 @@ public final class NodeReporter {
     private NodeReport assemble(List<RaftGroup> groups, Map<String, GroupReport> responses) {
         Map<String, GroupReport> reports = new TreeMap<>();
         Set<String> working = new HashSet<>();
+        Set<String> starting = new HashSet<>();
         for (RaftGroup group : groups) {
             String name = group.id().name();
             GroupReport report = responses.get(name);
             reports.put(name, report == null ? new GroupReport(group.status(), List.of()) : report);
             if (report != null && isWorkingVoter(report.status())) {
                 working.add(name);
+                if (!group.hasBeenReady()) {
+                    starting.add(name);
+                }
             }
         }
         // The check does not say which group is stuck or still replaying, so it counts against all.
@@ -115,7 +119,10 @@ public final class NodeReporter {
         reports.forEach(
                 (name, report) -> {
                     byState.computeIfAbsent(
-                                    state(report, ready && working.contains(name)),
+                                    state(
+                                            report,
+                                            ready && working.contains(name),
+                                            starting.contains(name)),
                                     unused -> new ArrayList<>())
                             .add(name);
                     Configuration configuration = report.status().configuration();
@@ -159,7 +166,7 @@ public final class NodeReporter {
                 && (status.role() == Role.LEADER || status.role() == Role.FOLLOWER);
     }
 
-    static ReplicaState state(GroupReport report, boolean healthy) {
+    static ReplicaState state(GroupReport report, boolean healthy, boolean isStarting) {
         GroupStatus status = report.status();
         Configuration configuration = status.configuration();
         Fault fault = status.fault();
@@ -175,7 +182,8 @@ public final class NodeReporter {
                 status.runsOnWitness(),
                 members(report, Descriptions::isCaughtUp),
                 members(report, NodeReporter::isResponsive),
-                fault != null && fault.code() == Fault.Code.STATE_MACHINE_FAILED);
+                fault != null && fault.code() == Fault.Code.STATE_MACHINE_FAILED,
+                isStarting || (fault != null && fault.code() == Fault.Code.STATE_DIVERGED));
     }
 
     private static boolean isResponsive(PeerProgress peer) {

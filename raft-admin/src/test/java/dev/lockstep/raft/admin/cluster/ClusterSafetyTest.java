@@ -79,7 +79,8 @@ class ClusterSafetyTest {
     @Test
     void haltedReplicaIsSafeToStopUnlessAnotherGroupNeedsItsNode() {
         ReplicaState halted =
-                new ReplicaState(2, null, false, voters("abc"), false, Set.of(), Set.of(), true);
+                new ReplicaState(
+                        2, null, false, voters("abc"), false, Set.of(), Set.of(), true, false);
         put("a", "g", halted);
         put("b", "g", halted);
         put("c", "g", state(2, null, false, voters("abc"), ""));
@@ -192,8 +193,24 @@ class ClusterSafetyTest {
         put(
                 "a",
                 "g",
-                new ReplicaState(2, "a", true, members, true, Set.of("b", "c"), Set.of(), false));
+                new ReplicaState(
+                        2, "a", true, members, true, Set.of("b", "c"), Set.of(), false, false));
         assertThat(expect(0, "").reason()).contains("witness");
+    }
+
+    @Test
+    void replicaThatMayHaveDivergedStopsTheDeployOfALargeGroup() {
+        group("g", voters("abcde"), "abcde");
+        put("e", "g", state(2, "a", false, voters("abcde"), ""));
+        expect(1, "abcde");
+
+        put(
+                "e",
+                "g",
+                new ReplicaState(
+                        2, "a", false, voters("abcde"), false, Set.of(), Set.of(), false, true));
+        assertThat(expect(1, "e").reason())
+                .contains("the state of e differs or has not been compared");
     }
 
     @Test
@@ -270,7 +287,15 @@ class ClusterSafetyTest {
                 "a",
                 "g",
                 new ReplicaState(
-                        2, "a", true, voters("abc"), false, Set.of("b", "c"), Set.of(), false));
+                        2,
+                        "a",
+                        true,
+                        voters("abc"),
+                        false,
+                        Set.of("b", "c"),
+                        Set.of(),
+                        false,
+                        false));
         expect(0, "");
     }
 
@@ -417,7 +442,7 @@ class ClusterSafetyTest {
     private static ReplicaState state(
             long term, String leader, boolean healthy, Members members, String caughtUp) {
         Set<String> peers = Set.copyOf(names(caughtUp));
-        return new ReplicaState(term, leader, healthy, members, false, peers, peers, false);
+        return new ReplicaState(term, leader, healthy, members, false, peers, peers, false, false);
     }
 
     private static Members voters(String voters) {

@@ -68,7 +68,9 @@ class DescriptionsTest {
                         0,
                         new GroupStatus.Backlog(0, 0, 0, 0));
         return NodeReporter.state(
-                        new GroupReport(status, List.of(peer(Stage.REPLICATING, 9, 5))), true)
+                        new GroupReport(status, List.of(peer(Stage.REPLICATING, 9, 5))),
+                        true,
+                        false)
                 .caughtUp();
     }
 

@@ -52,7 +52,8 @@ public final class DivergenceGuard {
     public void onVerdict(StateVerdict verdict) {
         StateHash mine = counterpartOf(verdict.agreed());
         StateHash.Part part = verdict.part();
-        if (mine != null && part.isIn(mine) && part.of(mine) != part.of(verdict.agreed())) {
+        // Earlier versions also send verdicts on the sessions.
+        if (mine != null && Checkpoint.difference(mine, verdict.agreed()) == part) {
             distrusted = true;
             transitions.halt(fault(part, mine, verdict.agreed()));
         }

@@ -1,7 +1,10 @@
 package dev.lockstep.raft.core.divergence;
 
 import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Effect.StatesCompared.Outcome;
 import dev.lockstep.raft.core.log.Configurations;
+import dev.lockstep.raft.core.progress.Progress;
+import dev.lockstep.raft.core.progress.ProgressTracker;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.TermState;
@@ -10,17 +13,28 @@ import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.model.StateHash.Part;
+import dev.lockstep.raft.quorum.Quorum;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the replicas' state hashes on the leader, at the latest comparison indexes. If a
- * majority of the full voters agrees, each replica that differs receives a verdict. Without a
- * majority, a difference only raises an alarm. The leader's hash counts like any other. Hashes of
- * different schemes are never compared.
+ * Compares the replicas' state hashes on the leader, at the latest comparison indexes. A replica
+ * that differs from a majority of the full voters receives a verdict, on which it halts, but only
+ * if a quorum remains without it. Any other difference is only reported. The leader's hash counts
+ * like any other. Hashes of different schemes are never compared.
+ *
+ * <p>A replica obeys only a verdict of its current term. One that has responded in this term can
+ * therefore be halted by this leader alone, so verdicts of several leaders never add up to a
+ * quorum.
  */
 public final class StateComparison {
     private static final int KEPT = 4;
@@ -29,26 +43,32 @@ public final class StateComparison {
     private final TermState terms;
     private final Outbox outbox;
     private final Configurations configurations;
+    private final ProgressTracker followers;
     private final DivergenceGuard divergence;
 
     /** The latest checkpoints by scheme and index. */
     private final Map<Long, TreeMap<Long, Checkpoint>> schemes = new TreeMap<>();
 
-    private static final class Checkpoint {
-        final TreeMap<ReplicaId, StateHash> reports = new TreeMap<>();
-        boolean alarmed;
-    }
+    /** The replicas that have been sent a verdict, and so may halt at any time. */
+    private final Set<ReplicaId> convicted = new TreeSet<>();
+
+    /** The replicas that have asked for their {@link #standing}, and are not cleared yet. */
+    private final Set<ReplicaId> asking = new TreeSet<>();
+
+    private boolean hasReportedResults;
 
     public StateComparison(
             Environment env,
             TermState terms,
             Outbox outbox,
             Configurations configurations,
+            ProgressTracker followers,
             DivergenceGuard divergence) {
         this.env = env;
         this.terms = terms;
         this.outbox = outbox;
         this.configurations = configurations;
+        this.followers = followers;
         this.divergence = divergence;
     }
 
@@ -59,116 +79,194 @@ public final class StateComparison {
         }
         TreeMap<Long, Checkpoint> checkpoints =
                 schemes.computeIfAbsent(hash.scheme(), scheme -> new TreeMap<>());
-        Checkpoint place = checkpoints.computeIfAbsent(hash.index(), index -> new Checkpoint());
-        place.reports.put(from, hash);
+        Checkpoint checkpoint = checkpoints.computeIfAbsent(hash.index(), Checkpoint::new);
+        checkpoint.add(from, hash);
         if (checkpoints.size() > KEPT) {
             checkpoints.pollFirstEntry(); // possibly the new one, if the replica lags
         }
-        compare(place);
-    }
-
-    private void compare(Checkpoint place) {
-        StateHash agreed = null;
-        for (Part part : Part.values()) {
-            StateHash below = agreed;
-            Predicate<StateHash> comparable =
-                    hash -> part.isIn(hash) && (below == null || sameBelow(part, hash, below));
-            agreed = agreed(place, part, comparable);
-            for (Map.Entry<ReplicaId, StateHash> report : place.reports.entrySet()) {
-                StateHash hash = report.getValue();
-                if (comparable.test(hash) && agreed != null && part.of(hash) != part.of(agreed)) {
-                    alarm(place);
-                    sendVerdict(report.getKey(), part, agreed);
-                }
-            }
-            if (agreed == null) {
-                if (differ(place, part, comparable)) {
-                    alarm(place);
-                }
-                return;
-            }
+        if (checkpoint.differ(any -> true)) {
+            judge(checkpoint, checkpoints.tailMap(hash.index(), false).values());
+        } else if (silentVoters(checkpoint).isEmpty()) {
+            agree(checkpoint, hash);
         }
     }
 
-    private static boolean sameBelow(Part part, StateHash one, StateHash other) {
-        for (Part below : Part.values()) {
-            if (below == part) {
-                return true;
-            }
-            if (below.of(one) != below.of(other)) {
-                return false;
-            }
+    private void agree(Checkpoint checkpoint, StateHash any) {
+        if (checkpoint.sessionsDiffer() && !hasReportedResults) {
+            hasReportedResults = true;
+            announce(checkpoint, Outcome.RESULTS_DIFFER, List.of());
         }
-        return true;
+        if (Checkpoint.hasMachine(any)) {
+            announce(checkpoint, Outcome.AGREED, List.of());
+        }
     }
 
-    /** Returns a hash on which a majority agrees, or null. */
-    private @Nullable StateHash agreed(
-            Checkpoint place, Part part, Predicate<StateHash> comparable) {
-        for (StateHash candidate : place.reports.values()) {
-            if (comparable.test(candidate)
-                    && isMajority(
-                            place,
-                            hash -> comparable.test(hash) && part.of(hash) == part.of(candidate))) {
-                return candidate;
+    private void judge(Checkpoint checkpoint, Collection<Checkpoint> later) {
+        Map<ReplicaId, StateVerdict> verdicts = new TreeMap<>();
+        List<ReplicaId> needed = new ArrayList<>();
+        for (ReplicaId replica : checkpoint.replicas()) {
+            StateVerdict verdict = verdictOn(replica, checkpoint);
+            if (verdict == null) {
+                continue;
+            }
+            if (later.stream().anyMatch(each -> isInMajority(replica, each))) {
+                return; // the difference has passed
+            }
+            verdicts.put(replica, verdict);
+        }
+        for (ReplicaId replica : verdicts.keySet()) {
+            if (leavesQuorum(replica, checkpoint)) {
+                convicted.add(replica);
+            } else {
+                needed.add(replica);
+            }
+        }
+        List<ReplicaId> silent = silentVoters(checkpoint);
+        if (!needed.isEmpty()) {
+            announce(checkpoint, Outcome.NEEDED_FOR_QUORUM, needed);
+        } else if (!verdicts.isEmpty()) {
+            announce(checkpoint, Outcome.OUTVOTED, List.copyOf(verdicts.keySet()));
+        } else {
+            announce(
+                    checkpoint, silent.isEmpty() ? Outcome.NO_MAJORITY : Outcome.UNDECIDED, silent);
+        }
+        verdicts.keySet().removeAll(needed);
+        StateVerdict own = verdicts.remove(env.self());
+        verdicts.forEach(outbox::send);
+        if (own != null) {
+            divergence.onVerdict(own);
+        }
+    }
+
+    /** Returns the verdict on a replica that differs from a majority, or null. */
+    private @Nullable StateVerdict verdictOn(ReplicaId replica, Checkpoint checkpoint) {
+        StateHash own = checkpoint.of(replica);
+        for (Part part : List.of(Part.LOG, Part.MACHINE)) {
+            StateHash agreed = checkpoint.majority(configurations.membership(), part);
+            if (own != null && agreed != null && Checkpoint.difference(own, agreed) == part) {
+                return new StateVerdict(terms.current(), part, agreed);
             }
         }
         return null;
     }
 
-    private static boolean differ(Checkpoint place, Part part, Predicate<StateHash> comparable) {
-        return place.reports.values().stream()
-                        .filter(comparable)
-                        .mapToLong(part::of)
-                        .distinct()
-                        .count()
-                > 1;
+    private boolean isInMajority(ReplicaId replica, Checkpoint checkpoint) {
+        StateHash own = checkpoint.of(replica);
+        StateHash agreed = checkpoint.majority(configurations.membership(), Part.MACHINE);
+        return own != null
+                && agreed != null
+                && Checkpoint.hasMachine(own)
+                && Checkpoint.difference(own, agreed) == null;
     }
 
-    private boolean isMajority(Checkpoint place, Predicate<StateHash> agrees) {
+    /** Returns whether the other running voters are a quorum, with a full replica to lead it. */
+    private boolean leavesQuorum(ReplicaId leaving, Checkpoint checkpoint) {
+        Predicate<ReplicaId> remains =
+                voter ->
+                        !voter.equals(leaving)
+                                && isRunning(voter)
+                                && hasResponded(voter, checkpoint);
+        return fullVoters().anyMatch(remains)
+                && Quorum.reached(configurations.membership(), voter -> remains.test(voter) ? 1 : 0)
+                        > 0;
+    }
+
+    private boolean isRunning(ReplicaId replica) {
+        Progress follower = followers.of(replica);
+        return !convicted.contains(replica)
+                && (follower == null ? replica.equals(env.self()) : !followers.isMissing(follower));
+    }
+
+    private boolean hasResponded(ReplicaId voter, Checkpoint checkpoint) {
+        Progress follower = followers.of(voter);
+        return follower == null || follower.match() > 0 || checkpoint.of(voter) != null;
+    }
+
+    private Stream<ReplicaId> fullVoters() {
         Membership membership = configurations.membership();
-        return isMajority(place, membership.voters(), agrees)
-                && (!membership.isJoint() || isMajority(place, membership.outgoing(), agrees));
+        return membership.replicas().stream()
+                .filter(member -> membership.isVoter(member) && !member.isWitness());
     }
 
-    /** Witnesses have no state and are not counted. */
-    private boolean isMajority(
-            Checkpoint place, List<ReplicaId> voters, Predicate<StateHash> agrees) {
-        int full = 0;
-        int agreeing = 0;
-        for (ReplicaId voter : voters) {
-            if (!voter.isWitness()) {
-                StateHash hash = place.reports.get(voter);
-                full++;
-                agreeing += hash != null && agrees.test(hash) ? 1 : 0;
-            }
-        }
-        return agreeing > full / 2;
+    private List<ReplicaId> silentVoters(Checkpoint checkpoint) {
+        return fullVoters()
+                .filter(voter -> checkpoint.of(voter) == null && !convicted.contains(voter))
+                .toList();
     }
 
-    private void alarm(Checkpoint place) {
-        if (!place.alarmed) {
-            place.alarmed = true;
-            StateHash any = place.reports.firstEntry().getValue();
-            outbox.add(new Effect.StatesDiffer(any.index(), evidence(place)));
+    private void announce(Checkpoint checkpoint, Outcome outcome, List<ReplicaId> replicas) {
+        if (outcome != checkpoint.outcome) {
+            boolean isFirstAlarm = outcome.isAlarm() && !checkpoint.alarmed;
+            checkpoint.outcome = outcome;
+            checkpoint.alarmed |= isFirstAlarm;
+            outbox.add(
+                    new Effect.StatesCompared(
+                            checkpoint.index,
+                            outcome,
+                            replicas,
+                            outcome == Outcome.AGREED ? "" : checkpoint.evidence(),
+                            isFirstAlarm));
         }
     }
 
-    private static String evidence(Checkpoint place) {
-        StringBuilder text = new StringBuilder();
-        for (Map.Entry<ReplicaId, StateHash> report : place.reports.entrySet()) {
-            text.append(text.isEmpty() ? "" : "; ");
-            text.append(report.getKey()).append(" has ").append(report.getValue());
-        }
-        return text.toString();
-    }
+    // ---- replicas that have just opened ----
 
-    private void sendVerdict(ReplicaId replica, Part part, StateHash agreed) {
-        StateVerdict verdict = new StateVerdict(terms.current(), part, agreed);
-        if (replica.equals(env.self())) {
-            divergence.onVerdict(verdict);
+    /** Returns what the latest conclusive comparison after an index says about a replica. */
+    public Standing standing(ReplicaId replica, long afterIndex) {
+        boolean hasOthers =
+                configurations.membership().contains(replica)
+                        && fullVoters()
+                                .anyMatch(voter -> !voter.equals(replica) && isRunning(voter));
+        Standing standing =
+                !hasOthers
+                        ? Standing.CLEARED
+                        : checkpoints()
+                                .filter(each -> each.index > afterIndex)
+                                .sorted(Comparator.comparingLong(each -> -each.index))
+                                .map(each -> standing(replica, each))
+                                .filter(each -> each != Standing.PENDING)
+                                .findFirst()
+                                .orElse(Standing.PENDING);
+        if (standing == Standing.CLEARED) {
+            asking.remove(replica);
         } else {
-            outbox.send(replica, verdict);
+            asking.add(replica);
         }
+        return standing;
+    }
+
+    private Standing standing(ReplicaId replica, Checkpoint checkpoint) {
+        StateHash own = checkpoint.of(replica);
+        if (own == null || !Checkpoint.hasMachine(own)) {
+            return Standing.PENDING;
+        }
+        if (isInMajority(replica, checkpoint)) {
+            return Standing.CLEARED;
+        }
+        if (verdictOn(replica, checkpoint) != null) {
+            return Standing.DIFFERS;
+        }
+        if (fullVoters().anyMatch(voter -> isRunning(voter) && !hasReported(voter, checkpoint))) {
+            return Standing.PENDING;
+        }
+        Predicate<ReplicaId> isOther = each -> !each.equals(replica);
+        boolean standsOut = checkpoint.differ(any -> true) && !checkpoint.differ(isOther);
+        // Of two that have both just opened, neither is known to be right, and one must serve.
+        boolean winsTie =
+                replica.equals(env.self())
+                        && checkpoint.replicas().stream()
+                                .filter(isOther)
+                                .allMatch(asking::contains);
+        return standsOut && !winsTie ? Standing.DIFFERS : Standing.CLEARED;
+    }
+
+    /** Returns whether a replica has reported a hash of any scheme at the checkpoint's index. */
+    private boolean hasReported(ReplicaId replica, Checkpoint checkpoint) {
+        return checkpoints()
+                .anyMatch(each -> each.index == checkpoint.index && each.of(replica) != null);
+    }
+
+    private Stream<Checkpoint> checkpoints() {
+        return schemes.values().stream().flatMap(each -> each.values().stream());
     }
 }

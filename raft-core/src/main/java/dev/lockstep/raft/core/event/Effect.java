@@ -42,7 +42,7 @@ public sealed interface Effect {
 
         void warned(Warned effect);
 
-        void statesDiffer(StatesDiffer effect);
+        void statesCompared(StatesCompared effect);
 
         void roleChanged(RoleChanged effect);
 
@@ -201,14 +201,44 @@ public sealed interface Effect {
     }
 
     /**
-     * Reports that state hashes differ. The leader emits it once per comparison index.
+     * Reports what the leader has concluded from the state hashes at an index, each time that
+     * changes.
      *
-     * @param evidence each replica's hashes
+     * @param replicas the replicas that the outcome names
+     * @param evidence each replica's hashes, unless they agree
+     * @param isFirstAlarm whether this is the first report of a difference at that index
      */
-    record StatesDiffer(long index, String evidence) implements Effect {
+    record StatesCompared(
+            long index,
+            Outcome outcome,
+            List<ReplicaId> replicas,
+            String evidence,
+            boolean isFirstAlarm)
+            implements Effect {
+        public enum Outcome {
+            /** All full voters have the same state. */
+            AGREED,
+            /** Only the results that sessions retain differ. Reported once per term. */
+            RESULTS_DIFFER,
+            /** No majority agrees yet, and the named voters have reported no comparable hash. */
+            UNDECIDED,
+            /** All full voters have reported, and no majority agrees. */
+            NO_MAJORITY,
+            /** The named replicas differ from a majority, and are told to halt. */
+            OUTVOTED,
+            /**
+             * The named replicas differ from a majority, but no quorum would remain without them.
+             */
+            NEEDED_FOR_QUORUM;
+
+            public boolean isAlarm() {
+                return this != AGREED && this != RESULTS_DIFFER;
+            }
+        }
+
         @Override
         public void runOn(Runner runner) {
-            runner.statesDiffer(this);
+            runner.statesCompared(this);
         }
     }
 

@@ -108,6 +108,12 @@ public sealed interface Event {
     record CompareStates() implements Event {}
 
     /**
+     * A replica that has just opened waits for a comparison, which the leader is to start at once
+     * unless it has started such a one after the index.
+     */
+    record CompareUrgently(long afterIndex) implements Event {}
+
+    /**
      * Starts a batch of proposals, and only supplies its time. The host then calls {@code
      * RaftCore.propose} for each of them, or forwards them.
      */

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.core.role;
 
+import dev.lockstep.raft.core.divergence.ComparisonKind;
+import dev.lockstep.raft.core.divergence.Standing;
 import dev.lockstep.raft.core.divergence.StateComparison;
 import dev.lockstep.raft.core.election.LeaderTransfer;
 import dev.lockstep.raft.core.election.LeaderTransferPolicy;
@@ -77,6 +79,9 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
 
     private @Nullable LeaderTransfer transfer;
     private @Nullable StateComparison comparison;
+
+    /** The index of the latest urgent comparison, or 0. */
+    private long urgentComparisonIndex;
 
     Leader(RaftState state, RoleManager roles) {
         super(state, roles);
@@ -504,16 +509,37 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         uncommittedBytes += entry.weightBytes();
         int every = state.env.options().compareStateEvery();
         if (every > 0 && entry.index() % every == 0 && kind != EntryKind.COMPARE_STATE) {
-            append(EntryKind.COMPARE_STATE, Payload.EMPTY); // at the same indexes in every term
+            // At the same indexes in every term.
+            append(EntryKind.COMPARE_STATE, ComparisonKind.BY_INDEX.payload());
         }
         return entry;
     }
 
     @Override
     public void onCompareStates() {
-        if (!defersProposals() && !state.disk.isFull() && !state.disk.isAtLimit()) {
-            append(EntryKind.COMPARE_STATE, Payload.of(1));
+        if (!defersProposals() && canCompare()) {
+            append(EntryKind.COMPARE_STATE, ComparisonKind.BY_TIME.payload());
         }
+    }
+
+    @Override
+    public void onCompareUrgently(long afterIndex) {
+        if (urgentComparisonIndex <= afterIndex && !defersProposals() && canCompare()) {
+            urgentComparisonIndex =
+                    append(EntryKind.COMPARE_STATE, ComparisonKind.URGENT.payload()).index();
+        }
+    }
+
+    private boolean canCompare() {
+        return state.env.options().compareStateEvery() > 0
+                && !state.disk.isFull()
+                && !state.disk.isAtLimit();
+    }
+
+    /** Returns what the comparisons after an index say about a replica that has just opened. */
+    public Standing standing(ReplicaId replica, long afterIndex) {
+        Standing standing = comparison().standing(replica, afterIndex);
+        return standing == Standing.PENDING && !canCompare() ? Standing.CLEARED : standing;
     }
 
     @Override
@@ -530,6 +556,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
                             state.terms,
                             state.outbox,
                             state.configurations,
+                            followers,
                             state.divergence());
         }
         return comparison;

@@ -103,6 +103,7 @@ public final class LeaderQuiescence {
                 || event instanceof Event.Transfer
                 || event instanceof Event.ChangeMembership
                 || event instanceof Event.CompareStates
+                || event instanceof Event.CompareUrgently
                 || event instanceof Event.WriteRefused
                 || event instanceof Event.EntryCorrupt;
     }

@@ -146,6 +146,8 @@ public abstract sealed class RoleState
     /** Called when the runtime wants the replicas to run their state hashers. */
     public void onCompareStates() {}
 
+    public void onCompareUrgently(long afterIndex) {}
+
     /** Called when this replica has computed a state hash. */
     public void onStateHash(StateHash hash) {}
 

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.applied.AppliedState;
+import dev.lockstep.raft.core.divergence.ComparisonKind;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Fault;
@@ -302,8 +303,9 @@ public final class Applier {
             if (entry.kind() == EntryKind.COMPARE_STATE
                     && (durable == null || !durable.holds(entry.index()))) {
                 longStepStarted();
-                if (hashing != null && entry.payload().size() > 0) {
-                    hashing.request();
+                ComparisonKind kind = ComparisonKind.of(entry.payload());
+                if (hashing != null && kind != ComparisonKind.BY_INDEX) {
+                    hashing.request(kind == ComparisonKind.URGENT);
                 } else {
                     listener.hashed(state.hash(machine.stateHash()));
                 }
@@ -480,6 +482,21 @@ public final class Applier {
                         reader.refresh(machine);
                     }
                 });
+    }
+
+    /** Tells {@code then}, on the apply thread, whether the state machine offers a hash. */
+    public void offersHash(Consumer<Boolean> then) {
+        afterAll(() -> then.accept(isRunning() && (hashing != null || hasStateHash())));
+    }
+
+    private boolean hasStateHash() {
+        longStepStarted();
+        try {
+            return machine.stateHash().isPresent();
+        } catch (Throwable e) { // as with a query, no state has changed
+            JvmErrors.rethrowOutOfMemory(e);
+            return false;
+        }
     }
 
     /** Records that the apply queue has started a step that may take seconds. */

@@ -19,7 +19,8 @@ import org.slf4j.Logger;
  * Runs a replica's {@link StateHasher}: the capture on the apply queue, and the hash on another
  * thread. One runs at a time, within the replica's {@link HashBudget} and the host's {@link
  * CaptureTurns}. A request that comes too early is served later if no entry has followed it, so the
- * last one of a replayed log counts.
+ * last one of a replayed log counts. An urgent request is charged to the budget, but does not wait
+ * for it.
  *
  * <p>Confined to the apply queue unless noted.
  */
@@ -45,11 +46,18 @@ public final class StateHashing {
 
     private volatile long lastCostNanos;
 
-    /** Whether a hash is running, or waits for the budget or its turn. */
+    /** Whether a hash is running, or waits for its turn. */
     private volatile boolean busy;
+
+    private volatile boolean awaitsBudget;
+
+    /** Whether the latest hash has thrown. */
+    private volatile boolean hasFailed;
 
     /** The index of the request that waits, or 0. */
     private long postponedIndex;
+
+    private boolean isPostponedUrgent;
 
     /** The turn that the waiting request has asked for. */
     private CaptureTurns.@Nullable Turn nextTurn;
@@ -88,7 +96,17 @@ public final class StateHashing {
 
     /** Returns whether a request would have to wait for an earlier one. Thread-safe. */
     public boolean isBusy() {
+        return busy || awaitsBudget;
+    }
+
+    /** Returns whether even an urgent request would have to wait. Thread-safe. */
+    public boolean isRunning() {
         return busy;
+    }
+
+    /** Returns whether the latest hash has thrown. Thread-safe. */
+    public boolean hasFailed() {
+        return hasFailed;
     }
 
     /** Returns whether other groups' hashes have displaced one since the last call. Thread-safe. */
@@ -108,39 +126,39 @@ public final class StateHashing {
     }
 
     /** Hashes the current state, log and sessions. The sessions count against the budget too. */
-    void request() {
-        long index = applier.state().index();
-        postponedIndex = busy ? index : 0;
-        if (busy) {
+    void request(boolean isUrgent) {
+        postponedIndex = applier.state().index();
+        isPostponedUrgent = isUrgent;
+        if (busy || (awaitsBudget && !isUrgent)) {
+            return;
+        }
+        long startNanos = clock.nanoTime();
+        long delayNanos = ownBudget.nextNanos(startNanos) - startNanos;
+        if (delayNanos > 0 && !isUrgent) {
+            awaitsBudget = true;
+            timer.accept(() -> applier.afterAll(this::budgetRepaid), delayNanos);
             return;
         }
         busy = true;
-        long startNanos = clock.nanoTime();
-        long delayNanos = ownBudget.nextNanos(startNanos) - startNanos;
-        if (delayNanos > 0) {
-            postponedIndex = index;
-            timer.accept(() -> applier.afterAll(this::resume), delayNanos);
-            return;
-        }
         CaptureTurns.Turn turn =
                 nextTurn != null
                         ? nextTurn
                         : turns.newTurn(this, () -> applier.afterAll(this::resume));
-        if (!turn.request(false)) {
+        if (!turn.request(isUrgent)) {
             nextTurn = turn;
-            postponedIndex = index;
             return;
         }
         nextTurn = null;
+        postponedIndex = 0;
+        StateHash library = applier.state().hash(OptionalLong.empty());
         try {
-            StateHash library = applier.state().hash(OptionalLong.empty());
             LongSupplier captured = hasher.capture();
             turn.captured(worker::isRunning);
             long captureNanos = clock.nanoTime() - startNanos;
             worker.execute(() -> compute(library, captured, captureNanos, turn));
         } catch (Throwable e) { // as for a snapshot, no state has changed
             turn.end();
-            warn(e);
+            failed(library, e);
             finish(clock.nanoTime() - startNanos);
         }
     }
@@ -153,9 +171,10 @@ public final class StateHashing {
         try {
             if (applier.isRunning()) {
                 hashed.accept(library.withScheme(hasher.scheme(), captured.getAsLong()));
+                hasFailed = false;
             }
         } catch (Throwable e) {
-            warn(e);
+            failed(library, e);
         }
         turn.end();
         finish(captureNanos + clock.nanoTime() - startNanos);
@@ -169,13 +188,20 @@ public final class StateHashing {
         applier.afterAll(this::resume);
     }
 
+    private void budgetRepaid() {
+        awaitsBudget = false;
+        if (!busy) {
+            resume();
+        }
+    }
+
     private void resume() {
         busy = false;
         long index = postponedIndex;
         postponedIndex = 0;
         if (index != 0 && applier.isRunning() && index == applier.appliedIndex()) {
             applier.longStepStarted();
-            request();
+            request(isPostponedUrgent);
         } else if (nextTurn != null) {
             missed = true;
             nextTurn.end();
@@ -183,7 +209,10 @@ public final class StateHashing {
         }
     }
 
-    private void warn(Throwable failure) {
+    /** Reports the hash of the log alone, so that the leader does not wait for this replica. */
+    private void failed(StateHash library, Throwable failure) {
+        hasFailed = true;
+        hashed.accept(library);
         if (!hasWarned) {
             hasWarned = true;
             log.warn(

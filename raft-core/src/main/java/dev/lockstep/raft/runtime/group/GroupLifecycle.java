@@ -219,6 +219,7 @@ public final class GroupLifecycle {
                     () -> {
                         if (replica != null) {
                             replica.core().readiness().closing();
+                            replica.reads().failReadiness(closedHere());
                         }
                         if (replica != null && replica.leads()) {
                             transferLeadership(

@@ -50,6 +50,8 @@ public final class GroupView {
     private volatile @Nullable FailedSnapshot failedSnapshot;
     private volatile @Nullable String stateDifference;
 
+    private volatile @Nullable String comparisonWait;
+
     private record FailedSnapshot(long index, String message) {}
 
     /** A consistent view of the role, term, leader and fault. */
@@ -161,13 +163,22 @@ public final class GroupView {
         failedSnapshot = new FailedSnapshot(index, message);
     }
 
-    /** Returns how the replicas' states differed, unless the members have changed since. */
+    /** Returns how the replicas' states differed, unless they have agreed or changed since. */
     public @Nullable String stateDifference() {
         return stateDifference;
     }
 
-    void statesDiffer(String message) {
+    void statesDiffer(@Nullable String message) {
         stateDifference = message;
+    }
+
+    /** Returns why the replica is not ready although it has caught up, or null. */
+    public @Nullable String comparisonWait() {
+        return comparisonWait;
+    }
+
+    public void comparisonWait(@Nullable String cause) {
+        comparisonWait = cause;
     }
 
     public void diskFull(@Nullable Fault now) {

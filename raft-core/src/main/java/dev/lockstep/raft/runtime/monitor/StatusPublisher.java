@@ -1,5 +1,7 @@
 package dev.lockstep.raft.runtime.monitor;
 
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Effect.StatesCompared.Outcome;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
@@ -10,6 +12,7 @@ import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.RaftListener;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -28,6 +31,9 @@ public final class StatusPublisher {
 
     /** The term of the current announced leadership, or 0. */
     private long leadingTerm;
+
+    /** The latest comparison that the view reflects. */
+    private long comparedIndex;
 
     public StatusPublisher(
             GroupId group, ReplicaId self, GroupView view, RaftListener listener, GroupLogger log) {
@@ -97,18 +103,65 @@ public final class StatusPublisher {
         listener.warned(group, fault);
     }
 
-    public void statesDiffer(long index, String evidence) {
-        log.error(
-                LOG,
-                "{}: replicas differ at index {}, and no majority agrees, so all keep running and"
-                        + " their responses can be wrong. Look for nondeterminism in apply, such as"
-                        + " a clock or a random value; see STATE_DIVERGED in the troubleshooting"
-                        + " guide. Hashes: {}",
-                group,
-                index,
-                evidence);
-        view.statesDiffer("replicas differ at index " + index + ": " + evidence);
-        listener.statesDiffer(group, index, evidence);
+    public void statesCompared(Effect.StatesCompared result) {
+        Outcome outcome = result.outcome();
+        String message =
+                "replicas differ at index " + result.index() + ", and " + consequence(result);
+        if (outcome == Outcome.RESULTS_DIFFER) {
+            log.warn(
+                    LOG,
+                    "{}: the results that sessions retain differ between replicas at index {}. That is harmless"
+                            + " after a release that changed a result; otherwise look for nondeterminism in apply. No replica halts",
+                    group,
+                    result.index());
+            return;
+        }
+        if (outcome.isAlarm()) {
+            log.error(
+                    LOG,
+                    "{}: {}. See STATE_DIVERGED in the troubleshooting guide. Hashes: {}",
+                    group,
+                    message,
+                    result.evidence());
+        }
+        if (result.index() >= comparedIndex) {
+            comparedIndex = result.index();
+            // A replica that halts has a finding of its own.
+            boolean persists = outcome.isAlarm() && outcome != Outcome.OUTVOTED;
+            view.statesDiffer(persists ? message + ". Hashes: " + result.evidence() : null);
+        }
+        if (result.isFirstAlarm()) {
+            listener.statesDiffer(group, result.index(), result.evidence());
+        }
+    }
+
+    private static String consequence(Effect.StatesCompared result) {
+        String nodes =
+                result.replicas().stream()
+                        .map(replica -> replica.node().value())
+                        .collect(Collectors.joining(", "));
+        return switch (result.outcome()) {
+            case UNDECIDED ->
+                    "it is not known which is right, because "
+                            + nodes
+                            + " has not reported a comparable hash so far";
+            case NO_MAJORITY ->
+                    "no majority agrees, so all keep running and their responses can be wrong. Look for nondeterminism in apply, such as a clock or a random value";
+            case OUTVOTED ->
+                    "a majority agrees against "
+                            + nodes
+                            + ", which is told to halt. The group continues with the majority's state; reset that replica";
+            case NEEDED_FOR_QUORUM ->
+                    "a majority agrees against "
+                            + nodes
+                            + ", which keeps running because the quorum needs it. Its responses can be wrong; restore the other voters, then reset that replica";
+            case AGREED, RESULTS_DIFFER -> "";
+        };
+    }
+
+    /** Withdraws a reported difference, because the next leader compares the states again. */
+    public void forgetDifference() {
+        view.statesDiffer(null);
     }
 
     public void reachabilityChanged(NodeId member, boolean reachable) {

@@ -223,6 +223,7 @@ public final class Replica implements GroupTurn.Owner {
                         context,
                         sender,
                         proposals,
+                        reads,
                         admin,
                         loader,
                         snapshots,

@@ -1,9 +1,11 @@
 package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.divergence.Standing;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.message.CheckState;
 import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.Message;
@@ -171,6 +173,28 @@ public final class ReplicaAdmin implements AdminCoordinator.Owner {
         } else {
             reply.notLeader();
         }
+    }
+
+    void onCheckState(ReplicaId from, CheckState request) {
+        ReplyCompletion reply = replies.to(from, request.id());
+        if (announced.leads()) {
+            reply.done(request.afterIndex(), ReplyFields.encodeStanding(checkState(from, request)));
+        } else {
+            reply.notLeader();
+        }
+    }
+
+    /**
+     * Returns the standing of a replica that has just opened, and starts the comparison it needs.
+     */
+    Standing checkState(ReplicaId replica, CheckState request) {
+        Standing standing = core.standing(replica, request.afterIndex());
+        if (standing == Standing.PENDING) {
+            driver.step(
+                    new Event.CompareUrgently(
+                            request.retry() ? Long.MAX_VALUE : request.afterIndex()));
+        }
+        return standing;
     }
 
     /** Handles the reply and returns true if it belongs to an administrative request. */

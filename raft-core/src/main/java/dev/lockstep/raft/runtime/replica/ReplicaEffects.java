@@ -160,8 +160,8 @@ final class ReplicaEffects implements Effect.Runner {
     }
 
     @Override
-    public void statesDiffer(Effect.StatesDiffer effect) {
-        publisher.statesDiffer(effect.index(), effect.evidence());
+    public void statesCompared(Effect.StatesCompared effect) {
+        publisher.statesCompared(effect);
     }
 
     @Override
@@ -171,6 +171,9 @@ final class ReplicaEffects implements Effect.Runner {
         if (driver.announced().leads() && role != Role.LEADER) {
             proposals.leadershipLost();
             admin.leadershipLost();
+            if (applier.hashing() != null) {
+                publisher.forgetDifference();
+            }
         }
         if (meter != null) {
             meter.roleChanged();

@@ -4,6 +4,7 @@ import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.CheckState;
 import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.message.EntryCopy;
@@ -42,6 +43,7 @@ final class ReplicaMessages {
     private final CoreLoop loop;
     private final ReplicaSender sender;
     private final ReplicaProposals proposals;
+    private final ReplicaReads reads;
     private final ReplicaAdmin admin;
     private final EntryLoader loader;
     private final ReplicaSnapshots snapshots;
@@ -62,6 +64,7 @@ final class ReplicaMessages {
             GroupContext context,
             ReplicaSender sender,
             ReplicaProposals proposals,
+            ReplicaReads reads,
             ReplicaAdmin admin,
             EntryLoader loader,
             ReplicaSnapshots snapshots,
@@ -73,6 +76,7 @@ final class ReplicaMessages {
         this.context = context;
         this.loop = context.coreLoop();
         this.sender = sender;
+        this.reads = reads;
         this.admin = admin;
         this.loader = loader;
         this.proposals = proposals;
@@ -132,13 +136,15 @@ final class ReplicaMessages {
             deliver(from, message);
             onForward(from, forward);
         } else if (message instanceof ProposalReply reply) {
-            if (proposals.awaits(reply) || !admin.onReply(from, reply)) {
+            if (proposals.awaits(reply) || !(admin.onReply(from, reply) || reads.onReply(reply))) {
                 proposals.onReply(from, reply);
             }
         } else if (message instanceof RequestChange request) {
             admin.onRequestChange(from, request);
         } else if (message instanceof CountCopies count) {
             admin.onCountCopies(from, count);
+        } else if (message instanceof CheckState check) {
+            admin.onCheckState(from, check);
         } else if (message instanceof RequestLogTime request) {
             if (!driver.isStopped()) {
                 logTime.onRequest(from, request);

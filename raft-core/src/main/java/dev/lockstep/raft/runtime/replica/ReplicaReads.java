@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Lease;
+import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
@@ -46,6 +47,12 @@ public final class ReplicaReads {
 
     /** Null until a call has waited for a leader. */
     private @Nullable LeaderWaitWarning waitWarning;
+
+    /** Whether readiness may still have to wait for a comparison of the state. */
+    private boolean isUncompared = true;
+
+    /** Null unless readiness waits for one. */
+    private @Nullable OpeningComparison comparison;
 
     ReplicaReads(
             CoreDriver driver,
@@ -185,8 +192,37 @@ public final class ReplicaReads {
     /** Queues the reads whose index has been submitted to the state machine. */
     void run(long submittedIndex) {
         if (hasReads) {
-            reads().run(submittedIndex, applier::query);
+            reads().run(
+                            submittedIndex,
+                            isUncompared
+                                    ? ready -> runUncompared(ready, submittedIndex)
+                                    : applier::query);
         }
+    }
+
+    private void runUncompared(List<PendingRead<?>> ready, long submittedIndex) {
+        if (comparison == null && ready.stream().anyMatch(PendingRead::reportsReadiness)) {
+            isUncompared = core.hasCommands() && driver.options().compareStateEvery() > 0;
+            comparison =
+                    isUncompared
+                            ? new OpeningComparison(driver, context, admin, applier, submittedIndex)
+                            : null;
+        }
+        if (comparison != null && comparison.isOver()) {
+            isUncompared = false;
+            comparison = null;
+        }
+        List<PendingRead<?>> running = comparison == null ? ready : comparison.hold(ready);
+        if (!running.isEmpty()) {
+            applier.query(running);
+        }
+    }
+
+    /**
+     * Handles the reply and returns true if it concerns the comparison that readiness waits for.
+     */
+    boolean onReply(ProposalReply reply) {
+        return comparison != null && comparison.replied(reply);
     }
 
     boolean hasReads() {
@@ -220,6 +256,14 @@ public final class ReplicaReads {
 
     /** Fails the reads that are not on the apply queue. */
     void failWaiting(NotDone why) {
+        failReadiness(why);
         reads().failWaiting(read -> read.fail(why));
+    }
+
+    /** Fails the waits for readiness that depend on a comparison. */
+    public void failReadiness(NotDone why) {
+        if (comparison != null) {
+            comparison.fail(why);
+        }
     }
 }

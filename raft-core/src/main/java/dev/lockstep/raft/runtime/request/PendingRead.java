@@ -74,6 +74,11 @@ public final class PendingRead<T> extends PendingCall<T> implements Runnable {
         return query;
     }
 
+    /** Returns whether this is a barrier without a deadline, which reports readiness. */
+    public boolean reportsReadiness() {
+        return deadlineNanos == Long.MAX_VALUE;
+    }
+
     /** Makes a barrier return a part of Lockstep's own state. Called before the read starts. */
     public void inspecting(@Nullable Function<AppliedState, Payload> part) {
         inspection = part;
@@ -163,7 +168,7 @@ public final class PendingRead<T> extends PendingCall<T> implements Runnable {
     }
 
     /** Ends a read that has no deadline if its caller no longer waits, and returns whether so. */
-    boolean endIfAbandoned() {
+    public boolean endIfAbandoned() {
         if (deadlineNanos != Long.MAX_VALUE || !future().isDone()) {
             return false;
         }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.request;
 
+import dev.lockstep.raft.core.divergence.Standing;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
@@ -32,6 +33,27 @@ public final class ReplyFields {
 
     public static int copyCount(ProposalReply reply) {
         return (int) reply.result().asLong();
+    }
+
+    // ---- DONE, for a CheckState request ----
+
+    public static Payload encodeStanding(Standing standing) {
+        return Payload.of(
+                switch (standing) {
+                    case PENDING -> 0L;
+                    case CLEARED -> 1L;
+                    case DIFFERS -> 2L;
+                });
+    }
+
+    /** Takes an answer that a later version may add for {@code PENDING}. */
+    public static Standing standing(ProposalReply reply) {
+        for (Standing standing : Standing.values()) {
+            if (encodeStanding(standing).equals(reply.result())) {
+                return standing;
+            }
+        }
+        return Standing.PENDING;
     }
 
     // ---- NOT_LEADER ----

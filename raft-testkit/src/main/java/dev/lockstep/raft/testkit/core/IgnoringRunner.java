@@ -38,7 +38,7 @@ public abstract class IgnoringRunner implements Effect.Runner {
     public void warned(Effect.Warned effect) {}
 
     @Override
-    public void statesDiffer(Effect.StatesDiffer effect) {}
+    public void statesCompared(Effect.StatesCompared effect) {}
 
     @Override
     public void roleChanged(Effect.RoleChanged effect) {}

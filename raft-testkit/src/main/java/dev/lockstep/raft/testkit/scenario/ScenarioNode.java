@@ -352,8 +352,8 @@ final class ScenarioNode implements Effect.Runner {
     }
 
     @Override
-    public void statesDiffer(Effect.StatesDiffer effect) {
-        say("states differ at " + effect.index());
+    public void statesCompared(Effect.StatesCompared effect) {
+        say("states at " + effect.index() + ": " + effect.outcome());
     }
 
     @Override

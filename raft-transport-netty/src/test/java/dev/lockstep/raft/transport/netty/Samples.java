@@ -4,6 +4,7 @@ import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.AppendRejected;
 import dev.lockstep.raft.message.AttributesReply;
+import dev.lockstep.raft.message.CheckState;
 import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.message.EntryCopy;
@@ -165,6 +166,7 @@ public final class Samples {
                             snapshot(random), random.nextInt(1_000), 9, Payload.of("zlib"));
             case 35 -> new ReplicaClosed();
             case 36 -> new ReachProbe(NodeId.of("n" + index), random.nextBoolean());
+            case 37 -> new CheckState(number(random), index, random.nextBoolean());
             default -> throw new IllegalArgumentException("no sample for kind " + kind);
         };
     }

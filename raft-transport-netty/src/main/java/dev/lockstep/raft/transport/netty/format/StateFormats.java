@@ -3,6 +3,7 @@ package dev.lockstep.raft.transport.netty.format;
 import static com.google.protobuf.WireFormat.WIRETYPE_FIXED64;
 import static com.google.protobuf.WireFormat.WIRETYPE_VARINT;
 
+import dev.lockstep.raft.message.CheckState;
 import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.message.StateReport;
 import dev.lockstep.raft.message.StateVerdict;
@@ -21,6 +22,17 @@ final class StateFormats {
                 Wire.CountCopies.getDefaultInstance(),
                 m -> Wire.CountCopies.newBuilder().setId(m.id()).setIndex(m.index()).build(),
                 w -> new CountCopies(w.getId(), w.getIndex()));
+        formats.generated(
+                Wire.Envelope.CHECK_STATE_FIELD_NUMBER,
+                CheckState.class,
+                Wire.CheckState.getDefaultInstance(),
+                m ->
+                        Wire.CheckState.newBuilder()
+                                .setId(m.id())
+                                .setAfterIndex(m.afterIndex())
+                                .setRetry(m.retry())
+                                .build(),
+                w -> new CheckState(w.getId(), w.getAfterIndex(), w.getRetry()));
         formats.generated(
                 Wire.Envelope.STATE_REPORT_FIELD_NUMBER,
                 StateReport.class,
