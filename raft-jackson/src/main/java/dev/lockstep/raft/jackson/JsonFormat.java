@@ -64,6 +64,10 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
         return known;
     }
 
+    Class<T> type() {
+        return type;
+    }
+
     Shape shape() {
         return shape;
     }

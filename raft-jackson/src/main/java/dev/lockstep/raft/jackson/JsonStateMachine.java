@@ -3,6 +3,7 @@ package dev.lockstep.raft.jackson;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.TypedStateMachine;
+import dev.lockstep.raft.spi.ComparableState;
 import dev.lockstep.raft.spi.DescribedFormat;
 import dev.lockstep.raft.spi.FormatChange;
 import dev.lockstep.raft.spi.SnapshotSource;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the type of the results of both
  */
 public abstract class JsonStateMachine<S, C, Q, R> extends TypedStateMachine<C, Q, R>
-        implements DescribedFormat {
+        implements DescribedFormat, ComparableState {
     private final List<Codec<?>> storedCodecs;
     private final JsonFormat<S> format;
     private final JsonState<S> stored;
@@ -99,6 +100,14 @@ public abstract class JsonStateMachine<S, C, Q, R> extends TypedStateMachine<C, 
     @Override
     public final List<FormatChange> formatChangesSince(String description) {
         return FormatChanges.since(description, documents());
+    }
+
+    @Override
+    public final ComparableState.@Nullable Difference firstStateDifference(StateMachine other) {
+        Object theirs = ((JsonStateMachine<?, ?, ?, ?>) other).state;
+        return format.type().isInstance(theirs)
+                ? StateWalk.firstDifference(format.shape(), state, theirs)
+                : null;
     }
 
     private Map<String, Shape> documents() {

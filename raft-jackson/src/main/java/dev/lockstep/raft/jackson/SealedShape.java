@@ -45,7 +45,7 @@ final class SealedShape extends Shape {
         return byClass;
     }
 
-    private Subtype subtypeOf(Object value) {
+    Subtype subtypeOf(Object value) {
         Subtype subtype =
                 byClass.get(
                         value instanceof Enum<?> e
