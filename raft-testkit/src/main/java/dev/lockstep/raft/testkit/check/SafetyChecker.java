@@ -113,6 +113,11 @@ public final class SafetyChecker {
         return group(group).commands();
     }
 
+    /** Returns the first hundred distinct queries that replicas of the group have received. */
+    public List<Payload> queries(GroupId group) {
+        return group(group).queries();
+    }
+
     /** Returns whether the current process of each given host has reached {@link #lastApplied}. */
     public boolean allApplied(GroupId group, Collection<NodeId> nodes) {
         return group(group).allApplied(nodes);

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.diagnosis.Output;
@@ -12,6 +13,7 @@ import dev.lockstep.raft.testkit.safety.GroupRecord;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /** Checks a state machine's commands, results and events against those of the other replicas. */
 class WatchedStateMachine extends ForwardingMachine {
@@ -39,6 +41,13 @@ class WatchedStateMachine extends ForwardingMachine {
         Output output = Output.of(machine, command, events);
         checker.breachIfAny(record.answered(node, command.position(), output));
         return output.result();
+    }
+
+    /** A host calls this for every read, before {@link #query}. */
+    @Override
+    public @Nullable PreparedQuery<Payload> prepareQuery(Payload query) {
+        record.queried(query);
+        return machine.prepareQuery(query);
     }
 
     @Override

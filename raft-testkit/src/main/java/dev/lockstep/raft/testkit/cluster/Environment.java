@@ -1,6 +1,7 @@
 package dev.lockstep.raft.testkit.cluster;
 
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
@@ -88,6 +89,11 @@ interface Environment {
      * Returns a group's applied commands, or none if they cannot be replayed outside the cluster.
      */
     default List<Command> replayableCommands(String group) {
+        return List.of();
+    }
+
+    /** Returns a sample of a group's queries, if {@link #replayableCommands} has any commands. */
+    default List<Payload> replayableQueries(String group) {
         return List.of();
     }
 }

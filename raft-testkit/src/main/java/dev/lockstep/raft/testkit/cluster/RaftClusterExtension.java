@@ -103,20 +103,21 @@ public final class RaftClusterExtension
     public void handleTestExecutionException(ExtensionContext context, Throwable failure)
             throws Throwable {
         RaftCluster used = clusterOf(context);
-        if (used == null) {
-            throw failure;
-        }
+        throw used == null ? failure : explained(used, failure);
+    }
+
+    private static Throwable explained(RaftCluster used, Throwable failure) {
         for (ReplicatedGroup<?> group : used.groups()) {
             try {
                 Finding finding = group.diagnose(isBreach(failure));
                 if (finding != null) {
-                    throw new AssertionError(finding.text(), failure);
+                    return new AssertionError(finding.text(), failure);
                 }
             } catch (RuntimeException e) {
                 failure.addSuppressed(e); // from the test's factory or view
             }
         }
-        throw failure;
+        return failure;
     }
 
     private static boolean isBreach(@Nullable Throwable failure) {
@@ -160,7 +161,7 @@ public final class RaftClusterExtension
         Throwable failure = context.getExecutionException().orElse(null);
         List<String> complaints = used.deferredFailures();
         if (failure == null && !complaints.isEmpty()) {
-            failure = new AssertionError(String.join("; ", complaints));
+            failure = explained(used, new AssertionError(String.join("; ", complaints)));
         }
         if (failure != null) {
             used.keepFiles();

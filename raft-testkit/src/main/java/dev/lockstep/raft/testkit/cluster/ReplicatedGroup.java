@@ -1,6 +1,7 @@
 package dev.lockstep.raft.testkit.cluster;
 
 import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
@@ -247,11 +248,17 @@ public final class ReplicatedGroup<M extends StateMachine> {
         Function<? super M, ?> view = differingView;
         List<Command> log = environment.replayableCommands(name);
         // Another instance of a durable state machine might open a replica's store.
-        if (durable || log.isEmpty() || (view == null && !resultsDiffer)) {
+        if (durable || log.isEmpty() || (view == null && !resultsDiffer && !hasDiverged())) {
             return null;
         }
         return new Subject(machine, new StateComparison((Function<StateMachine, ?>) view, false))
-                .diagnose(log, List.of());
+                .diagnose(log, environment.replayableQueries(name));
+    }
+
+    private boolean hasDiverged() {
+        return replicas.values().stream()
+                .map(replica -> replica.group.status().fault())
+                .anyMatch(fault -> fault != null && fault.code() == Fault.Code.STATE_DIVERGED);
     }
 
     /** Returns the last log index if all running members have applied it, otherwise 0. */

@@ -2,6 +2,7 @@ package dev.lockstep.raft.testkit.cluster;
 
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
@@ -323,5 +324,10 @@ final class SimulatedEnvironment implements Environment {
     @Override
     public List<Command> replayableCommands(String group) {
         return hasSleeper ? List.of() : safety.commands(GroupId.of(group));
+    }
+
+    @Override
+    public List<Payload> replayableQueries(String group) {
+        return safety.queries(GroupId.of(group));
     }
 }

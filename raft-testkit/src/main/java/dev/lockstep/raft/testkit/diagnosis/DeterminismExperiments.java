@@ -64,7 +64,7 @@ final class DeterminismExperiments {
         List<Difference> differences = new ArrayList<>();
         for (int end : ends) {
             Clocks.awaitTick();
-            Difference difference = trials.compare(() -> trials.at(0), 0, end, List.of());
+            Difference difference = trials.compare(() -> trials.at(0), 0, end);
             if (difference != null) {
                 differences.add(difference);
             }
@@ -105,6 +105,9 @@ final class DeterminismExperiments {
         }
         if (differences.stream().allMatch(each -> each.what().equals(Difference.HASH))) {
             return "stateHash() differs between new instances that applied the same commands and gave the same results. Remove identity hash codes, random numbers and clock values from the hash and the state.";
+        }
+        if (differences.stream().allMatch(each -> each.what().equals(Difference.HASHER))) {
+            return "the state's hash differs between new instances that applied the same commands and gave the same results. Remove identity hash codes, random numbers and clock values from the state and its hasher.";
         }
         String statics = changedStatics();
         return "the state machine isn't deterministic: new instances disagree after the same commands, without any snapshot. Look for "

@@ -1,7 +1,5 @@
 package dev.lockstep.raft.testkit.diagnosis;
 
-import dev.lockstep.raft.model.Payload;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,7 +7,6 @@ import org.jspecify.annotations.Nullable;
  * if the experiments before it found nothing.
  */
 final class Diagnosis {
-    private static final int MAX_SINGLE_QUERIES = 50;
 
     private final Trials trials;
 
@@ -27,7 +24,7 @@ final class Diagnosis {
             if (found != null) {
                 return found;
             }
-            found = mutatingQuery();
+            found = SideEffectExperiments.diagnose(trials);
             if (found == null) {
                 found = new SnapshotExperiments(trials).find();
             }
@@ -40,25 +37,5 @@ final class Diagnosis {
         } catch (MachineException e) {
             return e.finding();
         }
-    }
-
-    private @Nullable Finding mutatingQuery() {
-        for (int position : trials.positions()) {
-            Difference byAll = trials.compare(() -> trials.at(0), 0, position, trials.queries());
-            if (byAll == null) {
-                continue;
-            }
-            String cause =
-                    "query() changes the state. A query runs on one replica only; change the state in apply().";
-            for (Payload query : trials.queries().stream().limit(MAX_SINGLE_QUERIES).toList()) {
-                Difference byOne = trials.compare(() -> trials.at(0), 0, position, List.of(query));
-                if (byOne != null) {
-                    return byOne.finding(
-                            cause, "without earlier queries", "after query " + Values.show(query));
-                }
-            }
-            return byAll.finding(cause, "without earlier queries", "after queries");
-        }
-        return null;
     }
 }

@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 record Difference(String what, @Nullable Object expected, @Nullable Object actual) {
     static final String VIEW = "the compared state";
     static final String HASH = "stateHash()";
+    static final String HASHER = "the hash of stateHasher()";
     static final String SNAPSHOT =
             "the snapshot (if equal states can have different bytes, use compareStates instead)";
 

@@ -26,10 +26,7 @@ final class SnapshotExperiments {
     @Nullable Finding find() {
         for (Experiment experiment :
                 List.<Experiment>of(
-                        this::continueAfterSnapshot,
-                        this::roundTrip,
-                        this::writeLate,
-                        this::restoreOverOlderState)) {
+                        this::roundTrip, this::writeLate, this::restoreOverOlderState)) {
             long start = System.nanoTime();
             for (int position : trials.positions()) {
                 if (System.nanoTime() - start > TIME_PER_EXPERIMENT.toNanos()) {
@@ -48,18 +45,6 @@ final class SnapshotExperiments {
     boolean passesSpotCheck() {
         int middle = trials.end() / 2;
         return writeLate(middle) == null && restoreOverOlderState(middle) == null;
-    }
-
-    private @Nullable Finding continueAfterSnapshot(int position) {
-        Instance instance = trials.at(position);
-        instance.save();
-        Difference difference = trials.compare(() -> instance, position, trials.end(), List.of());
-        return difference == null
-                ? null
-                : difference.finding(
-                        "taking a snapshot changes the state. Replicas take snapshots at different times, so snapshot() and writeTo() must only read.",
-                        "without a snapshot",
-                        "after a snapshot");
     }
 
     private @Nullable Finding roundTrip(int position) {

@@ -47,7 +47,8 @@ public final class Subject {
     }
 
     /**
-     * Checks that no call threw, that snapshots preserve the state, and that the states are equal.
+     * Checks that no call threw, that only commands change the state, that snapshots preserve it,
+     * and that the states are equal.
      *
      * @param replicas results of {@link #newMachine} that have applied the whole log, by node
      * @throws AssertionError if the states differ
@@ -89,9 +90,16 @@ public final class Subject {
                                                 deadline));
                     }
                 });
-        // The spot check needs about twenty instances, too many if each opens a database.
-        if (!(fresh.machine() instanceof DurableStateMachine)
-                && !new SnapshotExperiments(trials(log, queries)).passesSpotCheck()) {
+        // The spot checks need about twenty instances, too many if each opens a database.
+        if (fresh.machine() instanceof DurableStateMachine) {
+            return;
+        }
+        Trials trials = trials(log, queries);
+        Finding sideEffect = SideEffectExperiments.spotCheck(trials, snapshot.size());
+        if (sideEffect != null) {
+            throw new AssertionError(sideEffect.text(), sideEffect.thrown());
+        }
+        if (!new SnapshotExperiments(trials).passesSpotCheck()) {
             throw new AssertionError(
                     "an instance restored from a snapshot differs from one that applied the log");
         }

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.ScheduledCommand;
+import dev.lockstep.raft.spi.StateHasher;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -12,6 +13,7 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -76,25 +78,27 @@ final class Trials {
 
     /** Compares instances that should be at a position, both there and over the rest of the log. */
     @Nullable Difference compareFrom(int position, Supplier<Instance> prepared) {
-        Difference later = compare(prepared, position, end(), List.of());
-        return later != null ? later : compare(prepared, position, position, List.of());
+        Difference later = compare(prepared, position, end());
+        return later != null ? later : compare(prepared, position, position);
+    }
+
+    @Nullable Difference compare(Supplier<Instance> prepared, int from, int to) {
+        return compare(prepared, from, to, (instance, position) -> {});
     }
 
     /**
      * Compares the results of a range of commands, and the state after it.
      *
-     * @param interleaved queries to evaluate in turn between the commands, and all after them
+     * @param interleaved runs before each command and after the last, with the position
      * @throws MachineException if the reference instance throws
      */
     @Nullable Difference compare(
-            Supplier<Instance> prepared, int from, int to, List<Payload> interleaved) {
+            Supplier<Instance> prepared, int from, int to, ObjIntConsumer<Instance> interleaved) {
         Reference reference = references.computeIfAbsent(to, this::reference);
         try {
             Instance instance = prepared.get();
             for (int i = from; i < to; i++) {
-                if (!interleaved.isEmpty()) {
-                    answer(instance, interleaved.get(i % interleaved.size()));
-                }
+                interleaved.accept(instance, i);
                 Output expected = reference.results().get(i);
                 Output actual = Output.of(instance, log.get(i), EventSink.DISCARD);
                 if (!actual.result().equals(expected.result())) {
@@ -108,7 +112,7 @@ final class Trials {
                             actual.shownEvents());
                 }
             }
-            interleaved.forEach(query -> answer(instance, query));
+            interleaved.accept(instance, to);
             return firstDifference(reference.state(), state(instance));
         } catch (MachineException e) {
             return new Difference("an exception", null, e);
@@ -128,7 +132,18 @@ final class Trials {
     private List<Observation> state(Instance instance) {
         List<Observation> state = answers(instance);
         state.add(new Observation(Difference.VIEW, subject.view(instance)));
+        state.add(new Observation(Difference.HASHER, hasherResult(instance)));
         return state;
+    }
+
+    /** A hasher may throw, which only skips a comparison. */
+    static Object hasherResult(Instance instance) {
+        try {
+            StateHasher hasher = instance.stateHasher();
+            return hasher == null ? "none" : hasher.capture().getAsLong();
+        } catch (RuntimeException e) {
+            return "none";
+        }
     }
 
     List<Observation> answers(Instance instance) {

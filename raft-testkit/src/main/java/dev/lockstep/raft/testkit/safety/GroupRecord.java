@@ -15,9 +15,11 @@ import dev.lockstep.raft.spi.ReplicaWrite;
 import dev.lockstep.raft.testkit.diagnosis.Output;
 import dev.lockstep.raft.testkit.diagnosis.Values;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * witnesses. Each check returns a violation, or null if there is none.
  */
 public final class GroupRecord {
+    private static final int MAX_QUERIES = 100;
+
+    private final Set<Payload> queries = new LinkedHashSet<>();
     private final GroupId group;
     private final Consumer<String> sometimes;
     private final AppliedCommands commands = new AppliedCommands();
@@ -283,6 +288,17 @@ public final class GroupRecord {
             }
         }
         return true;
+    }
+
+    /** Keeps a sample of the queries, for the diagnosis of a failure. */
+    public void queried(Payload query) {
+        if (queries.size() < MAX_QUERIES) {
+            queries.add(query);
+        }
+    }
+
+    public List<Payload> queries() {
+        return List.copyOf(queries);
     }
 
     public List<Command> commands() {

@@ -6,11 +6,13 @@ import static org.junit.platform.engine.discovery.DiscoverySelectors.selectMetho
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.testkit.diagnosis.Ledger;
 import dev.lockstep.raft.testkit.diagnosis.Ledger.Bug;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -24,7 +26,38 @@ import org.slf4j.LoggerFactory;
 
 @Tag("slow")
 class ClusterDiagnosisTest {
+    /** Its hash covers a field that a query sets. */
+    private static final class Remembering extends Ledger {
+        private long lastQuery;
+
+        Remembering() {
+            super(Bug.NONE);
+        }
+
+        @Override
+        public Payload query(Payload query) {
+            lastQuery = query.size();
+            return query;
+        }
+
+        @Override
+        public OptionalLong stateHash() {
+            return OptionalLong.of(lastQuery);
+        }
+    }
+
     static class Fixture {
+        @RaftClusterTest(simulated = true)
+        void queryHaltsAReplica(RaftCluster cluster) {
+            cluster.options(RaftOptions.defaults().with().compareStateEvery(5).build());
+            ReplicatedGroup<Ledger> ledger = cluster.open("ledger", Remembering::new);
+            ledger.on(ledger.leader().equals("n1") ? "n2" : "n1").read(Payload.of("a")).join();
+            for (int i = 0; i < 20; i++) {
+                ledger.onLeader().propose(Payload.of("deposit a 5")).join();
+                cluster.pass(Duration.ofSeconds(1));
+            }
+        }
+
         private static ReplicatedGroup<Ledger> deposit(RaftCluster cluster, Bug bug) {
             ReplicatedGroup<Ledger> ledger = cluster.open("ledger", () -> new Ledger(bug));
             ledger.onLeader().propose(Payload.of("deposit a 5")).join();
@@ -86,6 +119,13 @@ class ClusterDiagnosisTest {
         assertThat(failure)
                 .hasMessageContaining("cannot take a snapshot")
                 .hasStackTraceContaining("(Ledger.java:");
+    }
+
+    @Test
+    void haltIsExplained() {
+        assertThat(failureOf("queryHaltsAReplica"))
+                .hasMessageStartingWith("query() changes the state")
+                .hasStackTraceContaining("STATE_DIVERGED");
     }
 
     @Test
