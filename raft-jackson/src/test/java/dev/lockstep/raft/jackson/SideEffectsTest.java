@@ -45,7 +45,9 @@ class SideEffectsTest {
     /** One method drops cancelled jobs early. The next command would too, so no result changes. */
     private static class Jobs extends JsonStateMachine<State, Integer, String, Integer> {
         private final String culprit;
-        int calls;
+
+        @SuppressWarnings("UnusedVariable") // it stands for a metric
+        private int calls;
 
         Jobs(String culprit) {
             super(CODECS, State.class, new State(Map.of()));

@@ -167,7 +167,7 @@ class StateArraysTest {
         var stored = new JsonState<>(formatOf(state), () -> state);
         long before = allocatedBytes();
 
-        stored.capture().getAsLong();
+        long unusedHash = stored.capture().getAsLong();
         stored.snapshot(new ArrayStore.Limits(1 << 20, directory))
                 .writeTo(new DataOutputStream(OutputStream.nullOutputStream()));
 

@@ -34,11 +34,24 @@ final class Replica {
         }
     }
 
+    StateMachine machine() {
+        return machine;
+    }
+
+    /** Returns the index of the last command. */
+    long index() {
+        return index;
+    }
+
     Output apply(Payload payload) {
-        index++;
-        var command =
+        long next = index + 1;
+        return apply(
                 new Command(
-                        new LogPosition(TERM, index), START_MILLIS + index * STEP_MILLIS, payload);
+                        new LogPosition(TERM, next), START_MILLIS + next * STEP_MILLIS, payload));
+    }
+
+    Output apply(Command command) {
+        index = command.position().index();
         return call(
                 Values.command(command),
                 () -> {
@@ -54,6 +67,10 @@ final class Replica {
     }
 
     Payload snapshot() {
+        return snapshotOf(machine);
+    }
+
+    static Payload snapshotOf(StateMachine machine) {
         return call(
                 "snapshot()",
                 () -> {

@@ -7,6 +7,8 @@ import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.spi.DescribedFormat;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.testkit.cluster.RaftCluster;
+import dev.lockstep.raft.testkit.logging.QuietLogging;
 import dev.lockstep.raft.testkit.upgrade.Recording.Call;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,7 +26,9 @@ import java.util.stream.Stream;
 
 /**
  * Checks that a state machine still reads the commands and snapshots of earlier releases. Call
- * {@link #record} once per release and commit the file; call {@link #verify} in every build.
+ * {@link #record} once per release and commit the file; call {@link #verify} in every build. If the
+ * previous release's class is at hand, {@link #rollFrom} also tests a rolling deploy and its
+ * rollback.
  *
  * <p>Include every kind of command in the samples, and give each field a distinct value that is not
  * its default. If the state machine or a codec is a {@link DescribedFormat}, as those for JSON are,
@@ -43,6 +47,7 @@ public final class UpgradeCheck<C, Q> {
     private final List<Payload> commands = new ArrayList<>();
     private final List<Payload> queries = new ArrayList<>();
     private final Set<String> changedFormats = new HashSet<>();
+    private boolean comparesResults = true;
 
     private UpgradeCheck(Supplier<? extends StateMachine> factory, Codecs<C, Q, ?> codecs) {
         this.factory = Objects.requireNonNull(factory, "factory");
@@ -70,7 +75,10 @@ public final class UpgradeCheck<C, Q> {
         return new UpgradeCheck<>(factory, codecs);
     }
 
-    /** Adds commands for {@link #record}, which applies them before and after the snapshot. */
+    /**
+     * Adds commands for {@link #rollFrom}, and for {@link #record}, which applies them before and
+     * after the snapshot.
+     */
     @SafeVarargs
     public final UpgradeCheck<C, Q> commands(C... samples) {
         for (C sample : samples) {
@@ -79,7 +87,10 @@ public final class UpgradeCheck<C, Q> {
         return this;
     }
 
-    /** Adds queries for {@link #record}, which runs them on the state of the snapshot. */
+    /**
+     * Adds queries for {@link #rollFrom}, and for {@link #record}, which runs them on the state of
+     * the snapshot.
+     */
     @SafeVarargs
     public final UpgradeCheck<C, Q> queries(Q... samples) {
         for (Q sample : samples) {
@@ -98,6 +109,48 @@ public final class UpgradeCheck<C, Q> {
     public UpgradeCheck<C, Q> allowFormatChange(String release) {
         changedFormats.add(fileName(release));
         return this;
+    }
+
+    /**
+     * Accepts results of commands and queries that differ from an earlier release's, such as a
+     * reworded message. States and events must still be equal. A release that was passed to {@link
+     * #allowFormatChange} is still compared by its results, since nothing else is left.
+     */
+    public UpgradeCheck<C, Q> allowResultChange() {
+        comparesResults = false;
+        return this;
+    }
+
+    /**
+     * Upgrades a simulated cluster of three hosts from the previous release to the current code,
+     * and rolls it back. Each step stops one host, starts it with the other release, and waits
+     * until it is ready. The samples run while the host is down, and again with it as the leader,
+     * followed by the next timer. A sample that the previous release refuses counts as a new
+     * command: it is proposed only while a host runs that release, so it must be held back.
+     *
+     * <p>Throughout, each replica's results, events and state must equal those of the previous
+     * release after the same commands, and each release must restore the other's snapshots.
+     *
+     * @param previous returns a new instance of the previous release each time; a durable one needs
+     *     its own empty store
+     * @throws AssertionError if a replica halts, differs, loses a write or does not become ready,
+     *     or if a release cannot read a snapshot. The message names the step
+     * @throws IllegalStateException if there are no commands
+     */
+    public void rollFrom(Supplier<? extends StateMachine> previous) {
+        Release from = new Release(false, Objects.requireNonNull(previous, "previous"));
+        Release to = new Release(true, factory);
+        if (commands.isEmpty()) {
+            throw new IllegalStateException("nothing to check: add samples with commands()");
+        }
+        Baseline baseline =
+                new Baseline(from, to, queries, comparesResults ? codecs.results() : null);
+        boolean wasQuiet = QuietLogging.setQuiet(true);
+        try (RaftCluster cluster = RaftCluster.simulated(3, 1)) {
+            new RollingDeploy(cluster, from, to, commands, baseline).run();
+        } finally {
+            QuietLogging.setQuiet(wasQuiet);
+        }
     }
 
     /**
@@ -179,7 +232,13 @@ public final class UpgradeCheck<C, Q> {
                             + " unchecked. Record that release again with queries().");
         }
         try {
-            new Verification(recording, factory, codecs, comparesValues).run();
+            new Verification(
+                            recording,
+                            factory,
+                            codecs,
+                            comparesValues,
+                            comparesResults || !comparesValues)
+                    .run();
         } catch (AssertionError e) {
             throw new AssertionError(file + " " + meaning + ": " + e.getMessage(), e);
         }

@@ -16,12 +16,14 @@ import java.util.function.Supplier;
  * replaying the log, and restoring the snapshot.
  *
  * @param comparesValues whether the values in stored bytes are compared, in addition to behavior
+ * @param comparesResults whether the results of commands and queries are compared
  */
 record Verification(
         Recording recording,
         Supplier<? extends StateMachine> factory,
         Codecs<?, ?, ?> codecs,
-        boolean comparesValues) {
+        boolean comparesValues,
+        boolean comparesResults) {
 
     /** Throws an {@link AssertionError} at the first difference. */
     void run() {
@@ -76,7 +78,7 @@ record Verification(
     private void compare(String kind, Call call, Output actual, String when) {
         String name = kind + " " + Values.show(call.input());
         Output recorded = call.output();
-        if (!recorded.result().equals(actual.result())) {
+        if (comparesResults && !recorded.result().equals(actual.result())) {
             // A result type may have gained a field, which changes the bytes but not the meaning.
             if (!rewrite(codecs.results(), recorded.result()).equals(actual.result())) {
                 throw new AssertionError(
@@ -109,7 +111,7 @@ record Verification(
         }
     }
 
-    private static <T> Payload rewrite(Codec<T> codec, Payload payload) {
+    static <T> Payload rewrite(Codec<T> codec, Payload payload) {
         return Replica.call(
                 "the codec of " + Values.show(payload), () -> codec.encode(codec.decode(payload)));
     }

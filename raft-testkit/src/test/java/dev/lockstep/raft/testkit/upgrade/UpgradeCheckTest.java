@@ -99,6 +99,18 @@ class UpgradeCheckTest {
     }
 
     @Test
+    void allowedResultChangeLeavesTheOtherChecks() {
+        release(orders -> orders.result = "fine").allowResultChange().verify(directory);
+        assertFails(
+                release(orders -> orders.topic = "other").allowResultChange(), "different events");
+        assertFails(
+                release(orders -> orders.result = "fine")
+                        .allowResultChange()
+                        .allowFormatChange("1.0"),
+                "different result");
+    }
+
+    @Test
     void formatIsStableAndSurvivesWindowsLineEndings() throws IOException {
         String text =
                 """
