@@ -7,6 +7,7 @@ import com.example.inventory.Inventory.Reserve;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.lockstep.raft.config.HostConfig;
+import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.RaftGroup;
@@ -71,7 +72,8 @@ public final class Server {
         } catch (CompletionException e) {
             int status = 504; // the command may have been applied
             if (e.getCause() instanceof NotDone notDone) { // nothing happened
-                status = notDone.reason() == NotDone.Reason.REFUSED ? 400 : 503;
+                boolean refused = notDone.reason() == NotDone.Reason.REFUSED;
+                status = refused && !(notDone instanceof HeldBack) ? 400 : 503;
             }
             respond(exchange, status, String.valueOf(e.getCause()));
         }

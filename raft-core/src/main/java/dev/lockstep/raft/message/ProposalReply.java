@@ -11,8 +11,8 @@ import dev.lockstep.raft.model.Payload;
  * @param outcome the outcome
  * @param index the command's log index for {@code DONE}, and for {@code UNKNOWN} if the command
  *     took effect but its response is too large to send; for {@code NOT_DONE}, 1 if the entry was
- *     overwritten, 2 if the leader stepped down or stopped and 3 if the command is invalid;
- *     otherwise 0
+ *     overwritten, 2 if the leader stepped down or stopped and 3 if the command is invalid or, with
+ *     an explanation that starts with "the command is held back", held back; otherwise 0
  * @param result the response for {@code DONE}; the retry delay in milliseconds, as a long, for
  *     {@code OVERLOADED}; otherwise an explanation in UTF-8
  */

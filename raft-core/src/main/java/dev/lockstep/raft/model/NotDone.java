@@ -26,7 +26,9 @@ public non-sealed class NotDone extends RaftException {
         CLOSED,
         /** The replica has halted with the {@link Fault} named in the message. */
         HALTED,
-        /** The request was refused for the reason given in the message. */
+        /**
+         * The request was refused for the reason given in the message. See also {@link HeldBack}.
+         */
         REFUSED,
         /** The state machine or the disk failed to produce a snapshot. */
         SNAPSHOT_FAILED,

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.node;
 
+import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
@@ -19,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * {@link DurableStateMachine}.
  *
  * <p>Proposing a command that the receiving host cannot decode fails with {@link NotDone} ({@code
- * REFUSED}). So does one that another member cannot decode, if the codec has a {@link
- * Codec#commandSchema}. A replica that cannot decode a committed command halts until it is
- * upgraded.
+ * REFUSED}). One that only some members can decode fails with its subclass {@link HeldBack}, if the
+ * codec has a {@link Codec#commandSchema}. A replica that cannot decode a committed command halts
+ * until it is upgraded.
  *
  * @param <C> the type of commands
  * @param <Q> the type of queries

@@ -70,8 +70,8 @@ public interface StateMachine {
     /**
      * Returns the schema of the commands that this release can decode, or {@code null} (the
      * default) if there is none. With a schema, a command that another member cannot decode fails
-     * with {@code NotDone} ({@code REFUSED}). Called once, on any thread, when the group is opened.
-     * A wrapper around another state machine must forward this method.
+     * with {@code HeldBack}. Called once, on any thread, when the group is opened. A wrapper around
+     * another state machine must forward this method.
      */
     default @Nullable CommandSchema commandSchema() {
         return null;

@@ -3,6 +3,7 @@ package dev.lockstep.raft.jackson;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
@@ -20,6 +21,7 @@ import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -36,13 +38,22 @@ class HoldBackTest {
     private final RaftCluster cluster = RaftCluster.simulated(3, 1);
     private final AtomicInteger checks = new AtomicInteger();
     private boolean closedForBusiness;
+    private NotDone verdict;
     private Runnable onApply = () -> {};
 
     sealed interface Change {}
 
-    record Add(int amount) implements Change {}
+    sealed interface Sibling {}
 
-    record Move() implements Change {}
+    sealed interface Latest {}
+
+    record Add(int amount) implements Change, Sibling, Latest {}
+
+    record Swap() implements Sibling, Latest {}
+
+    record Drop() implements Latest {}
+
+    record Move() implements Change, Latest {}
 
     record Count(long commands) {}
 
@@ -53,6 +64,9 @@ class HoldBackTest {
 
         @Override
         protected void validateProposed(C command) {
+            if (verdict != null) {
+                throw verdict;
+            }
             if (closedForBusiness) {
                 throw new IllegalArgumentException("the shop is closed");
             }
@@ -150,13 +164,18 @@ class HoldBackTest {
                         cause -> assertThat(cause.reason()).isEqualTo(NotDone.Reason.REFUSED));
     }
 
+    private static void assertHeldBack(CompletableFuture<?> call, String message) {
+        assertRefused(call, message);
+        assertThatThrownBy(call::join).hasCauseInstanceOf(HeldBack.class);
+    }
+
     private void assertHeldBack(String proposer, String members) {
         String message = "because " + members + " cannot decode the type \"Move\"";
         RaftSession session = on(proposer).openSession().join();
-        assertRefused(on(proposer).propose(MOVE), message);
+        assertHeldBack(on(proposer).propose(MOVE), message);
         CompletableFuture<Payload> refused = session.propose(MOVE);
         CompletableFuture<Payload> next = session.propose(ADD);
-        assertRefused(refused, message);
+        assertHeldBack(refused, message);
         assertThat(next.join()).isNotNull();
     }
 
@@ -177,6 +196,32 @@ class HoldBackTest {
             on(node).propose(MOVE).join();
         }
         assertThat(checks).as("checks among equal members").hasValue(0);
+    }
+
+    @Test
+    void hostsOfBothReleasesTellANewCommandFromAnInvalidOne() {
+        open(newRelease(), oldRelease(), oldRelease());
+        for (String node : List.of("n1", "n2")) {
+            assertHeldBack(node, "n2, n3");
+            RaftSession session = on(node).openSession().join();
+            assertHeldBack(
+                    on(node).proposeOnce(new SessionCommand(session.id(), 1, 1, MOVE)), "n3");
+            for (String invalid : List.of("", "{", "7", MOVE.asString().replace("Move", "Jump"))) {
+                assertThatThrownBy(on(node).propose(Payload.of(invalid))::join)
+                        .as("%s on %s", invalid, node)
+                        .hasCauseExactlyInstanceOf(NotDone.class);
+            }
+        }
+    }
+
+    @Test
+    void refusalOfAStateMachineKeepsItsTypeWhenForwarded() {
+        cluster.host("n3").openWitness("g", VOTERS);
+        open(newRelease(), newRelease());
+        verdict = new HeldBack("needs version 2");
+        assertHeldBack(on("n3").propose(ADD), "needs version 2");
+        verdict = new NotDone(NotDone.Reason.REFUSED, "the command is held back by customs");
+        assertThatThrownBy(on("n3").propose(ADD)::join).hasCauseExactlyInstanceOf(NotDone.class);
     }
 
     /** Returns a new release whose timer follows the first command with a {@link Move}. */
@@ -364,6 +409,28 @@ class HoldBackTest {
         cluster.heal();
         closedForBusiness = false;
         assertThat(session.propose(ADD).join().asString()).isEqualTo("2");
+    }
+
+    @Test
+    void everyRelatedSchemaOfAMemberCountsForItsUnlistedGroups() {
+        Map<String, Class<?>> onN3 = Map.of("g", Change.class, "h", Sibling.class);
+        for (String name : List.of("g", "h")) {
+            for (int i = 0; i < 260; i++) {
+                cluster.host("n3")
+                        .open(name + i, List.of(NodeId.of("n3")), new Counter<>(onN3.get(name)));
+            }
+            cluster.host("n1").open(name, VOTERS, new Counter<>(Latest.class));
+            cluster.host("n2").open(name, VOTERS, new Counter<>(Latest.class));
+            cluster.host("n3").open(name, VOTERS, new Counter<>(onN3.get(name)));
+        }
+        settle();
+        Codec<Latest> latest = JsonCodecs.of(Latest.class);
+        for (String name : List.of("g", "h")) {
+            RaftGroup group = cluster.host("n1").group(name);
+            assertHeldBack(group.propose(latest.encode(new Drop())), "n3 cannot decode");
+            Payload known = latest.encode(name.equals("g") ? new Move() : new Swap());
+            assertThat(group.propose(known).join().asString()).isEqualTo("1");
+        }
     }
 
     @Test

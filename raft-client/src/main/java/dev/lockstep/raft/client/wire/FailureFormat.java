@@ -1,6 +1,7 @@
 package dev.lockstep.raft.client.wire;
 
 import dev.lockstep.raft.model.EventsCompacted;
+import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
@@ -22,6 +23,13 @@ final class FailureFormat {
     private static final int TOO_SLOW = 5;
     private static final int MAX_MESSAGE_CHARS = 1000;
 
+    // The arguments of NOT_DONE. Older clients ignore them, but take a new kind for UNKNOWN.
+    private static final long UNSPECIFIED = 0;
+    private static final long HELD_BACK = 1;
+
+    /** Starts the message of a host of release 0.4, which sets no argument. */
+    private static final String HELD_BACK_TEXT = "the command is held back";
+
     private FailureFormat() {}
 
     static void write(ByteBuf out, RaftException failure) {
@@ -30,7 +38,8 @@ final class FailureFormat {
         } else if (failure instanceof EventsCompacted) {
             out.writeByte(failure instanceof SubscriberTooSlow ? TOO_SLOW : COMPACTED).writeLong(0);
         } else if (failure instanceof NotDone) {
-            out.writeByte(NOT_DONE).writeLong(0);
+            out.writeByte(NOT_DONE)
+                    .writeLong(failure instanceof HeldBack ? HELD_BACK : UNSPECIFIED);
         } else {
             out.writeByte(failure instanceof SessionExpired ? SESSION_EXPIRED : UNKNOWN)
                     .writeLong(0);
@@ -38,6 +47,11 @@ final class FailureFormat {
         Fields.write(out, failure instanceof NotDone notDone ? notDone.reason().name() : "");
         String message = failure.getMessage();
         Fields.write(out, message.substring(0, Math.min(message.length(), MAX_MESSAGE_CHARS)));
+    }
+
+    private static boolean isHeldBack(long argument, String reason, String message) {
+        return reason.equals(NotDone.Reason.REFUSED.name())
+                && (argument == HELD_BACK || message.startsWith(HELD_BACK_TEXT));
     }
 
     static RaftException read(ByteBuf in) {
@@ -49,12 +63,14 @@ final class FailureFormat {
         return switch (kind) {
             case SESSION_EXPIRED -> new SessionExpired(message);
             case NOT_DONE ->
-                    new NotDone(
-                            Stream.of(NotDone.Reason.values())
-                                    .filter(known -> known.name().equals(reason))
-                                    .findAny()
-                                    .orElse(NotDone.Reason.REFUSED),
-                            message);
+                    isHeldBack(argument, reason, message)
+                            ? new HeldBack(message)
+                            : new NotDone(
+                                    Stream.of(NotDone.Reason.values())
+                                            .filter(known -> known.name().equals(reason))
+                                            .findAny()
+                                            .orElse(NotDone.Reason.REFUSED),
+                                    message);
             case OVERLOADED -> new Overloaded(message, Duration.ofNanos(argument));
             case COMPACTED -> new EventsCompacted(message);
             case TOO_SLOW -> new SubscriberTooSlow(message);

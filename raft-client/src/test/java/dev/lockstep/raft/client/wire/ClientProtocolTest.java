@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.EventsCompacted;
+import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Overloaded;
@@ -57,6 +58,7 @@ class ClientProtocolTest {
                 List.of(
                         new NotDone(NotDone.Reason.BEHIND, "a"),
                         new Overloaded("b", Duration.ofMillis(3)),
+                        new HeldBack("h"),
                         new OutcomeUnknown("c"),
                         new SessionExpired("d"),
                         new EventsCompacted("e"),
@@ -66,6 +68,16 @@ class ClientProtocolTest {
             assertThat(read.cause()).hasSameClassAs(sent).hasMessage(sent.getMessage());
             assertThat(encode(read)).isEqualTo(encode(new Response.Failure(sent)));
         }
+    }
+
+    @Test
+    void heldBackIsCompatibleWithRelease04() {
+        String text = "the command is held back, because n3 cannot decode it";
+        var old = encode(new Response.Failure(new NotDone(NotDone.Reason.REFUSED, text)));
+        assertThat(encode(new Response.Failure(new HeldBack(text))).setLong(2, 0))
+                .as("without the argument, which that release ignores")
+                .isEqualTo(old);
+        assertThat(((Response.Failure) Response.read(old)).cause()).isInstanceOf(HeldBack.class);
     }
 
     @Test

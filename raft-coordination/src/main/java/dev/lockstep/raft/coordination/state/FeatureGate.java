@@ -1,5 +1,6 @@
 package dev.lockstep.raft.coordination.state;
 
+import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import java.util.List;
@@ -45,7 +46,7 @@ public final class FeatureGate {
 
     /**
      * Throws {@link NotDone} if a member may be unable to apply a command of this level. Clients
-     * retry the reason {@code BEHIND}, but not {@code REFUSED}.
+     * retry the reason {@code BEHIND}, but not {@link HeldBack}.
      */
     void checkProposal(int level) {
         if (level <= appliedLevel) {
@@ -71,8 +72,7 @@ public final class FeatureGate {
                             + "; nothing was done. Try again");
         }
         if (level > appliedLevel) { // the replica may have caught up since the first check
-            throw new NotDone(
-                    NotDone.Reason.REFUSED,
+            throw new HeldBack(
                     need
                             + "the members "
                             + older

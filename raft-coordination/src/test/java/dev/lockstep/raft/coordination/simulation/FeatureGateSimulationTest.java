@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.coordination.state.data.CounterTable;
 import dev.lockstep.raft.coordination.state.data.LatchTable;
 import dev.lockstep.raft.coordination.state.lease.PermitTable;
-import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.node.RaftSession;
@@ -123,7 +123,7 @@ class FeatureGateSimulationTest {
     }
 
     private static boolean isRefusal(Throwable failure) {
-        return failure instanceof NotDone notDone && notDone.reason() == NotDone.Reason.REFUSED;
+        return failure instanceof HeldBack;
     }
 
     private Throwable failureOf(CompletableFuture<?> call) {

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.capability;
 
 import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
@@ -68,9 +69,26 @@ public final class MemberSchemas implements HoldBack {
     @Override
     public @Nullable NotDone refusal(NodeId proposer, Payload command) {
         Differences current = current();
+        return refusal(command, current, mayBeNewer(proposer, current));
+    }
+
+    @Override
+    public @Nullable NotDone refusalOfUndecodable(Payload command) {
+        Differences current = current();
+        boolean isOfAnotherRelease =
+                current.differing().keySet().stream().anyMatch(checks -> passesOne(command, checks))
+                        && !passesOne(command, local.checksFor(List.of(local.description())));
+        return isOfAnotherRelease ? refusal(command, current, true) : null;
+    }
+
+    private static boolean passesOne(Payload command, List<Check> checks) {
+        return checks.stream().anyMatch(check -> check.unsupportedPart(command) == null);
+    }
+
+    private @Nullable NotDone refusal(Payload command, Differences current, boolean checksSelf) {
         List<String> problems = new ArrayList<>();
         current.differing().forEach((checks, nodes) -> check(command, checks, nodes, problems));
-        if (mayBeNewer(proposer, current)) {
+        if (checksSelf) {
             List<NodeId> nodes = new ArrayList<>(current.alike());
             nodes.add(self());
             check(command, local.checksFor(List.of(local.description())), nodes, problems);
@@ -78,8 +96,7 @@ public final class MemberSchemas implements HoldBack {
         if (problems.isEmpty()) {
             return null;
         }
-        return new NotDone(
-                NotDone.Reason.REFUSED,
+        return new HeldBack(
                 "the command is held back, because "
                         + String.join(", and ", problems)
                         + "; nothing was done. Propose it again once every member runs a release"

@@ -13,6 +13,12 @@ public interface HoldBack {
     /** Returns the failure for a command that a member cannot decode, or null. */
     @Nullable NotDone refusal(NodeId proposer, Payload command);
 
+    /**
+     * Returns the failure for a command that another member can decode but this host cannot, or
+     * null.
+     */
+    @Nullable NotDone refusalOfUndecodable(Payload command);
+
     /** Returns the host that this object belongs to. */
     NodeId self();
 }

@@ -61,9 +61,18 @@ public final class ProposalValidator {
         try {
             machine.validateProposal(command);
         } catch (Throwable e) {
-            return refusalFor(e);
+            NotDone early = e instanceof NotDone ? null : ofAnotherRelease(command);
+            return early == null ? refusalFor(e) : early;
         }
         return heldBack(EntryKind.COMMAND, command);
+    }
+
+    private @Nullable NotDone ofAnotherRelease(Payload command) {
+        try {
+            return holdBack == null ? null : holdBack.refusalOfUndecodable(command);
+        } catch (Throwable e) {
+            return null; // the command is malformed; as in refusalFor, no state has changed
+        }
     }
 
     /** Returns the failure for a proposal of this host that a member cannot take, or null. */

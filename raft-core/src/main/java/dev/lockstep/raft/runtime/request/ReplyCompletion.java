@@ -56,7 +56,7 @@ public final class ReplyCompletion implements Completion, ResultReceiver {
                         id,
                         Outcome.NOT_DONE,
                         ReplyFields.INVALID_CODE,
-                        Payload.of(cause.getMessage())));
+                        ReplyFields.encodeRefusal(cause)));
     }
 
     /** Returns a command that must follow one that is not in the log; nothing was appended. */

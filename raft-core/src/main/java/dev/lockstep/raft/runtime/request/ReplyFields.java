@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.request;
 
 import dev.lockstep.raft.core.divergence.Standing;
 import dev.lockstep.raft.message.ProposalReply;
+import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import java.time.Duration;
@@ -17,6 +18,12 @@ public final class ReplyFields {
     private static final long OVERWRITTEN_CODE = 1;
     private static final long LEADER_GONE_CODE = 2;
     static final long INVALID_CODE = 3;
+
+    /**
+     * Starts the text of a held-back command, as it does in release 0.4. A new reason code would
+     * make older hosts retry a session's command, and block those that follow it.
+     */
+    private static final String HELD_BACK = "the command is held back";
 
     private ReplyFields() {}
 
@@ -95,8 +102,21 @@ public final class ReplyFields {
         };
     }
 
+    /** Returns the text of a reply with {@link #INVALID_CODE}. */
+    static Payload encodeRefusal(NotDone cause) {
+        String text = cause.getMessage();
+        boolean isMarked = text.startsWith(HELD_BACK);
+        if (cause instanceof HeldBack) {
+            return Payload.of(isMarked ? text : HELD_BACK + ": " + text);
+        }
+        return Payload.of(isMarked ? "refused: " + text : text);
+    }
+
     /** Returns the failure, whose reason tells the requester whether to retry. */
     public static NotDone cause(ProposalReply reply) {
+        if (isInvalid(reply) && explanation(reply).startsWith(HELD_BACK)) {
+            return new HeldBack(explanation(reply));
+        }
         NotDone.Reason reason = NotDone.Reason.REFUSED;
         if (reply.index() == OVERWRITTEN_CODE) {
             reason = NotDone.Reason.OVERWRITTEN;
