@@ -94,12 +94,28 @@ public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachi
      * Checks a command when it is proposed. If this method throws, the proposal fails with {@link
      * NotDone} ({@code REFUSED}) and the exception's message. The default accepts every command.
      *
+     * <p>Only {@link HeldBack} delays a command from {@link #nextScheduledCommand}. Throw any other
+     * exception to keep clients from sending a timer's command.
+     *
      * <p>Unlike a record's constructor, it never runs for a command that is already in the log, so
      * it may read the clock, and a later release may make it stricter. <b>It runs on any thread,
      * concurrently with all other methods, so it must not use the state.</b> It must be fast and
      * must not block.
      */
     protected void validateProposed(C command) {}
+
+    /** Accepts a timer's command unless it cannot be decoded or is held back. */
+    @Override
+    public void validateScheduledPayload(Payload command) {
+        C decoded = decode(command);
+        try {
+            validateProposed(decoded);
+        } catch (HeldBack early) {
+            throw early;
+        } catch (Exception ignored) {
+            // The rule is for clients. Enforcing it here would stop every timer of the group.
+        }
+    }
 
     /** Returns the schema of the command codec. */
     @Override

@@ -68,6 +68,16 @@ public interface StateMachine {
     default void validateProposal(Payload command) {}
 
     /**
+     * Checks a command from {@link #nextScheduledPayload} before it enters the log. If this method
+     * throws, the command is retried, and later timers wait. The default calls {@link
+     * #validateProposal}, whose rules apply; override it to accept a command that clients must not
+     * send. A wrapper around another state machine must forward this method.
+     */
+    default void validateScheduledPayload(Payload command) {
+        validateProposal(command);
+    }
+
+    /**
      * Returns the schema of the commands that this release can decode, or {@code null} (the
      * default) if there is none. With a schema, a command that another member cannot decode fails
      * with {@code HeldBack}. Called once, on any thread, when the group is opened. A wrapper around
@@ -152,7 +162,8 @@ public interface StateMachine {
      * it finds nothing due</b>, because another command can come first, and it may rarely run
      * twice. One is in flight at a time, so let it handle many deadlines.
      *
-     * <p>An exception is logged, and counts as no deadline.
+     * <p>No timer runs while this method throws. That is logged, and reported like an overdue
+     * timer.
      */
     default @Nullable ScheduledCommand<Payload> nextScheduledPayload() {
         return null;

@@ -272,6 +272,21 @@ class HoldBackTest {
     }
 
     @Test
+    void validationRefusesATimersCommandOnlyForClients() {
+        open(oldRelease(), oldRelease(), oldRelease());
+        on("n1").propose(ADD).join();
+        verdict = new HeldBack("needs version 2");
+        cluster.nodes().forEach(node -> deploy(node, releaseWithTimer(0)));
+        assertThat(count("n1")).isEqualTo("1");
+
+        verdict = null;
+        closedForBusiness = true;
+        assertRefused(on("n1").propose(MOVE), "closed");
+        settle();
+        assertThat(count("n1")).isEqualTo("2");
+    }
+
+    @Test
     void rollbackHoldsTheCommandBackAgain() {
         open(newRelease(), newRelease(), newRelease());
         on("n1").propose(ADD).join();

@@ -40,8 +40,8 @@ public interface Leadership extends OptionsSource {
     void propose(EntryKind kind, Payload payload);
 
     /**
-     * Proposes a command ahead of the clients' waiting commands, regardless of the limits on
-     * admission.
+     * Proposes a scheduled command ahead of the clients' waiting commands, regardless of the limits
+     * on admission.
      *
      * @return null, or the refusal of an invalid command, in which case the completion is not
      *     called

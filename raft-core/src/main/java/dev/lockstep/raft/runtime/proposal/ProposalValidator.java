@@ -42,6 +42,17 @@ public final class ProposalValidator {
         return tooLarge == null ? refusal(command) : tooLarge;
     }
 
+    /** Returns the failure for a command that the state machine has scheduled, or null. */
+    public @Nullable NotDone refusalOfScheduled(Payload command, RaftOptions options) {
+        try {
+            machine.validateScheduledPayload(command);
+        } catch (Throwable e) {
+            return refusalFor(e);
+        }
+        NotDone tooLarge = aboveLimit(command, options);
+        return tooLarge == null ? heldBack(EntryKind.COMMAND, command) : tooLarge;
+    }
+
     /** Returns the failure for a command or query above {@code maxPayloadBytes}, or null. */
     public static @Nullable NotDone aboveLimit(Payload payload, RaftOptions options) {
         if (payload.size() <= options.maxPayloadBytes()) {

@@ -111,11 +111,9 @@ public final class ReplicaProposals {
         }
     }
 
-    /**
-     * Returns and counts the refusal of a command that is too large or invalid, or returns null.
-     */
+    /** Returns and counts the refusal of a scheduled command, or returns null. */
     @Nullable NotDone refusalOf(Payload command) {
-        return context.counted(validator.refusal(command, context.options()));
+        return context.counted(validator.refusalOfScheduled(command, context.options()));
     }
 
     // ---- messages from peers ----

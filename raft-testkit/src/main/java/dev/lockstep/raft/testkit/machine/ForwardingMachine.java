@@ -46,6 +46,11 @@ public abstract class ForwardingMachine implements StateMachine {
     }
 
     @Override
+    public void validateScheduledPayload(Payload command) {
+        delegate().validateScheduledPayload(command);
+    }
+
+    @Override
     public @Nullable CommandSchema commandSchema() {
         return delegate().commandSchema();
     }
