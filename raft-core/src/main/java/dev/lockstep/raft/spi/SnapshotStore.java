@@ -83,6 +83,27 @@ public interface SnapshotStore {
     /** Quarantines a corrupt snapshot: it is no longer listed, but its data is kept. */
     void setAside(GroupId group, LogPosition position) throws IOException;
 
+    /**
+     * Stores the state of a replica that has diverged, in place of the group's previous one. It is
+     * evidence, not a snapshot: only {@link #openDiverged} may return it. Never called while {@link
+     * #write} runs for the group.
+     *
+     * @param meta has the state's index, and the term and members at the time of the halt
+     * @throws UnsupportedOperationException by default
+     */
+    default void keepDiverged(GroupId group, SnapshotMeta meta, Content content)
+            throws IOException {
+        throw new UnsupportedOperationException("this store does not keep diverged states");
+    }
+
+    /**
+     * Opens what {@link #keepDiverged} has stored, or returns {@code null} if there is nothing. A
+     * host never calls it.
+     */
+    default @Nullable InputStream openDiverged(GroupId group) throws IOException {
+        return null;
+    }
+
     /** The contents of a snapshot that is being written. */
     @FunctionalInterface
     interface Content {

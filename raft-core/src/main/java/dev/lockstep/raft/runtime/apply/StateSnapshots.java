@@ -11,6 +11,7 @@ import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.IOException;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,14 +52,39 @@ public final class StateSnapshots {
      */
     public void capture(
             boolean byReference, Consumer<CapturedState> then, Consumer<Throwable> failed) {
-        queue.execute(() -> captureNow(byReference, then, failed));
+        queue.execute(
+                () -> {
+                    if (applier.isRunning()) {
+                        captureNow(byReference, then, failed);
+                    }
+                });
+    }
+
+    /**
+     * Enqueues a capture of a halted replica's state, which runs even if the replica closes first.
+     * One of the callbacks runs, on the apply thread.
+     *
+     * @param then receives the state and its index
+     */
+    public void captureLast(ObjLongConsumer<CapturedState> then, Consumer<Throwable> failed) {
+        queue.execute(
+                () -> {
+                    if (applier.hasStopped()) {
+                        failed.accept(new IllegalStateException("the state machine has failed"));
+                    } else {
+                        captureNow(
+                                false, state -> then.accept(state, applier.appliedIndex()), failed);
+                    }
+                });
+    }
+
+    /** Returns whether the state machine has a store of its own. */
+    public boolean isDurable() {
+        return durable != null;
     }
 
     private void captureNow(
             boolean byReference, Consumer<CapturedState> then, Consumer<Throwable> failed) {
-        if (!applier.isRunning()) {
-            return;
-        }
         ApplyLoad load = queue.load();
         load.longStepStarted(clock.nanoTime());
         load.capturing(true);

@@ -413,12 +413,16 @@ public final class GroupLifecycle {
         drain(loop.clock().nanoTime() + context.options().proposalTimeout().toNanos());
     }
 
-    /** Waits for accepted requests while they can still complete, and then stops. */
+    /**
+     * Waits for accepted requests while they can still complete, and for a diverged state to be
+     * stored, because a supervisor may close the host as soon as it sees the fault. Then stops.
+     */
     private void drain(long untilNanos) {
         boolean waits =
                 replica != null
-                        && (pendingBytes.get() > 0 || replica.hasPendingResults())
-                        && replica.canMakeProgress()
+                        && (replica.isKeepingDiverged()
+                                || ((pendingBytes.get() > 0 || replica.hasPendingResults())
+                                        && replica.canMakeProgress()))
                         && loop.clock().nanoTime() - untilNanos < 0;
         if (waits) {
             loop.after(DRAIN_POLL_NANOS, () -> drain(untilNanos));

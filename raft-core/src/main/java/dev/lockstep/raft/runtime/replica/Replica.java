@@ -5,7 +5,6 @@ import dev.lockstep.raft.core.autopilot.AutopilotPolicy;
 import dev.lockstep.raft.core.autopilot.AutopilotRules;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
-import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Fault;
@@ -571,6 +570,11 @@ public final class Replica implements GroupTurn.Owner {
         }
     }
 
+    /** Returns whether the replica has diverged and has yet to store its state. */
+    public boolean isKeepingDiverged() {
+        return snapshots.isKeepingDiverged();
+    }
+
     /** Fails pending requests and detaches the replica, even if an exception occurs. */
     public void close() {
         try {
@@ -605,7 +609,7 @@ public final class Replica implements GroupTurn.Owner {
             timer.cancel();
             memory.close();
             loader.close();
-            snapshots.abandon(new SnapshotTask.Abandon());
+            snapshots.close();
         }
     }
 

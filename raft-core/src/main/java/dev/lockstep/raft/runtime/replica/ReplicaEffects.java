@@ -207,6 +207,10 @@ final class ReplicaEffects implements Effect.Runner {
         } else {
             report(fault);
         }
+        Configuration configuration = context.view().configuration();
+        if (fault.code() == Fault.Code.STATE_DIVERGED && configuration != null) {
+            snapshots.keepDiverged(core.term(), configuration.membership());
+        }
     }
 
     /** The requests fail at the end of the turn, so a client finds the fault in the status. */

@@ -6,6 +6,7 @@ import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
@@ -51,6 +52,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private final EventLoop readLoop;
     private final RaftListener listener;
     private @Nullable Helpers helpers;
+    private @Nullable DivergedStateWriter diverged;
     private long newest;
 
     /** The turn for the next snapshot, from its request until the core takes that snapshot. */
@@ -224,6 +226,37 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         helpers().reader.close();
         helpers().waiters.failAll(cause);
         helpers().backups.failAll(cause);
+    }
+
+    /** Keeps the state of a replica that has diverged, unless its own store already does. */
+    public void keepDiverged(long term, Membership members) {
+        if (diverged == null && !applied.isDurable()) {
+            diverged =
+                    new DivergedStateWriter(
+                            group,
+                            replica,
+                            log,
+                            applied,
+                            store,
+                            memory,
+                            writeLoop,
+                            index -> new SnapshotMeta(new LogPosition(term, index), 0, members, 0));
+            diverged.start();
+        }
+    }
+
+    public boolean isKeepingDiverged() {
+        return diverged != null && !diverged.isDone();
+    }
+
+    /**
+     * Discards a partial download and work that has not started, because the replica has closed.
+     */
+    public void close() {
+        if (diverged != null) {
+            diverged.close();
+        }
+        abandon(new SnapshotTask.Abandon());
     }
 
     // ---- taking ----

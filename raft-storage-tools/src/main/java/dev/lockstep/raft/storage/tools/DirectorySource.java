@@ -1,6 +1,7 @@
 package dev.lockstep.raft.storage.tools;
 
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.RecoveredReplica;
@@ -120,6 +121,13 @@ final class DirectorySource implements ReplaySource {
     @Override
     public InputStream openSnapshot(long index) throws IOException {
         return store.snapshots().open(group, Objects.requireNonNull(snapshots.get(index)));
+    }
+
+    @Override
+    public @Nullable InputStream openDiverged() throws IOException {
+        Fault fault = store.recordedFault(group);
+        boolean isHalted = fault != null && fault.code() == Fault.Code.STATE_DIVERGED;
+        return isHalted ? store.snapshots().openDiverged(group) : null;
     }
 
     @Override

@@ -72,8 +72,8 @@ public final class Replay<C, Q, R> implements Closeable {
          * Opens a replay at the latest snapshot, or at index 0 if none holds the state.
          *
          * @param machines creates a state machine in its initial state, now and whenever the replay
-         *     goes back. A durable one needs an empty store. The replay closes those that are
-         *     {@link AutoCloseable}
+         *     goes back or needs a copy for a comparison. A durable one needs an empty store. The
+         *     replay closes those that are {@link AutoCloseable}
          * @throws IOException if the data is in use, corrupt, or lacks the group or its state, or
          *     if the machine cannot restore the snapshot
          */
@@ -175,9 +175,14 @@ public final class Replay<C, Q, R> implements Closeable {
      * a long log they are sampled and the interval is then narrowed, so a difference in the state
      * alone that disappears again can be missed.
      *
+     * <p>The state with which a replica halted for divergence is compared too. State machines of
+     * different classes or hash schemes count as two releases: each restores the other's snapshot
+     * if it can, and compares it with its own state. Both need memory for a third state.
+     *
      * @param other another replica, or the same data with another release of the state machine
      * @return the first difference, or an empty value if there is none
-     * @throws IllegalArgumentException if the two have no index in common
+     * @throws IllegalArgumentException if the two have no index in common, and no diverged state
+     *     differs from its own log
      * @throws ReplayException if a state machine throws before a difference is found
      */
     public Optional<ReplayDifference<C, R>> firstDifference(Replay<?, ?, ?> other)

@@ -1,8 +1,11 @@
 package dev.lockstep.raft.storage.tools;
 
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.storage.tools.ReplayDifference.Kind;
 import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +30,17 @@ final class ReplayComparison<C, R> {
     @Nullable ReplayDifference<C, R> find() throws IOException {
         long from = Math.max(first.source().starts().first(), second.source().starts().first());
         long to = Math.min(first.source().lastIndex(), second.source().lastIndex());
-        if (from > to) {
+        ReplayDifference<C, R> found = from > to ? null : inLogs(from, to);
+        // The log of a leader that halted often ends with entries that were never committed.
+        if (found == null || found.kind() == Kind.ENTRY) {
+            for (ReplayedReplica<?, ?> replica : List.of(first, second)) {
+                ReplayDifference<C, R> kept = inDivergedState(replica);
+                if (kept != null && (found == null || kept.index() < found.index())) {
+                    found = kept;
+                }
+            }
+        }
+        if (found == null && from > to) {
             throw new IllegalArgumentException(
                     "the replicas have no index in common: one ends at "
                             + to
@@ -35,6 +48,46 @@ final class ReplayComparison<C, R> {
                             + from
                             + ". Use data from about the same time.");
         }
+        return found;
+    }
+
+    /**
+     * Compares the state with which a replica halted, if any, with the other replay. If that one's
+     * log has been compacted since, the replica's own log serves instead.
+     */
+    private @Nullable ReplayDifference<C, R> inDivergedState(ReplayedReplica<?, ?> halted)
+            throws IOException {
+        try (InputStream file = halted.source().openDiverged()) {
+            if (file == null || halted.machine() instanceof DurableStateMachine) {
+                return null;
+            }
+            try (ReplayedReplica<?, ?> kept = halted.scratch("the diverged state in " + halted)) {
+                kept.restore(file, kept.toString());
+                long index = kept.index();
+                ReplayedReplica<?, ?> other = halted == first ? second : first;
+                ReplayedReplica<?, ?> reference = other.canReach(index) ? other : halted;
+                if (!reference.canReach(index)) {
+                    return null;
+                }
+                reference.reloadAt(index);
+                String state = StateDifference.ofMachines(reference, kept);
+                return state == null
+                        ? null
+                        : new ReplayDifference<>(
+                                Kind.SNAPSHOT,
+                                Objects.requireNonNullElse(
+                                                halted.source().starts().lower(index), 0L)
+                                        + 1,
+                                index,
+                                null,
+                                halted
+                                        + " did not halt with the replayed state: its host ran other code, apply is not deterministic, or a query changed the state. Here, "
+                                        + state);
+            }
+        }
+    }
+
+    private @Nullable ReplayDifference<C, R> inLogs(long from, long to) throws IOException {
         String atStart = reloadAt(from);
         if (atStart != null) {
             return from == 0
@@ -163,8 +216,7 @@ final class ReplayComparison<C, R> {
             @Nullable ReplayStep<?, ?> one, @Nullable ReplayStep<?, ?> other) {
         return one == null || other == null
                 ? one == null && other == null
-                : one.encodedResult().equals(other.encodedResult())
-                        && one.events().equals(other.events());
+                : one.hasSameResult(other) && one.events().equals(other.events());
     }
 
     private static String outcome(@Nullable ReplayStep<?, ?> step) {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *     index} if the entry is known
  * @param index the index at which the difference was seen
  * @param step the command at {@code index} in the first replay, if the difference arose there
- * @param description what differs, with both values or excerpts of both snapshots
+ * @param description what differs, with the path and both values, or excerpts of both snapshots
  * @param <C> the type of commands
  * @param <R> the type of results
  */
@@ -28,7 +28,10 @@ public record ReplayDifference<C, R>(
         RESULT,
         /** The states after the same commands. */
         STATE,
-        /** A stored snapshot and the replayed state: the replay does not repeat what a host did. */
+        /**
+         * A stored snapshot or diverged state, and the replayed state: the replay does not repeat
+         * what a host did.
+         */
         SNAPSHOT,
         /** The earliest states that both replicas can reach, so the cause is not retained. */
         BEFORE_LOG

@@ -46,6 +46,13 @@ interface ReplaySource extends Closeable {
     /** Opens the snapshot at one of the {@link #starts}, other than 0. */
     InputStream openSnapshot(long index) throws IOException;
 
+    /**
+     * Opens the state that a replica kept when it diverged. Returns null unless it is still halted.
+     */
+    default @Nullable InputStream openDiverged() throws IOException {
+        return null;
+    }
+
     /** Opens the entries after one of the {@link #starts}. */
     EntryCursor entriesAfter(long index) throws IOException;
 }

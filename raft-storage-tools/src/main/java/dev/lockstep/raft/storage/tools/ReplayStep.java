@@ -6,6 +6,8 @@ import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.spi.Command;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A command that a {@link Replay} has applied.
@@ -75,6 +77,30 @@ public final class ReplayStep<C, R> {
 
     Payload encodedResult() {
         return result;
+    }
+
+    /** Returns whether the results are equal, as bytes or for each release that can decode both. */
+    boolean hasSameResult(ReplayStep<?, ?> other) {
+        if (result.equals(other.result)) {
+            return true;
+        }
+        if (codecs.results().equals(other.codecs.results())) {
+            return false;
+        }
+        List<Boolean> verdicts =
+                Stream.of(readsAsOwn(other.result), other.readsAsOwn(result))
+                        .flatMap(Optional::stream)
+                        .toList();
+        return !verdicts.isEmpty() && !verdicts.contains(false);
+    }
+
+    private Optional<Boolean> readsAsOwn(Payload foreign) {
+        try {
+            return Optional.of(
+                    codecs.results().encode(codecs.results().decode(foreign)).equals(result));
+        } catch (RuntimeException undecodable) {
+            return Optional.empty();
+        }
     }
 
     String describeCommand() {

@@ -44,6 +44,7 @@ final class ReplayedReplica<C, R> implements Closeable {
     private boolean usable;
 
     private boolean closed;
+    private boolean ownsSource = true;
 
     ReplayedReplica(
             String name,
@@ -55,6 +56,18 @@ final class ReplayedReplica<C, R> implements Closeable {
         this.machines = machines;
         this.codecs = codecs;
         this.committedIndex = source.committedIndex();
+    }
+
+    /** Returns a replica of the same release in its initial state. It reads no entries. */
+    ReplayedReplica<C, R> scratch(String scratchName) {
+        var scratch = new ReplayedReplica<>(scratchName, source, machines, codecs);
+        scratch.ownsSource = false;
+        scratch.createMachine(machine);
+        return scratch;
+    }
+
+    boolean canReach(long target) {
+        return source.starts().first() <= target && target <= source.lastIndex();
     }
 
     ReplaySource source() {
@@ -116,15 +129,8 @@ final class ReplayedReplica<C, R> implements Closeable {
         usable = false;
         StateMachine previous = machine;
         release();
-        StateMachine fresh = Objects.requireNonNull(machines.get(), "the supplier returned null");
-        if (fresh == previous) {
-            throw new IllegalArgumentException(
-                    "the supplier returned the same state machine again; it must create a new one");
-        }
-        machine = fresh;
-        hasher = fresh.stateHasher();
-        state = new AppliedState();
-        if (fresh instanceof DurableStateMachine durable) {
+        createMachine(previous);
+        if (machine instanceof DurableStateMachine durable) {
             if (!durable.open().isEmpty()) {
                 throw new RefusedException(
                         "the store of this durable state machine belongs to a replica, and a replay"
@@ -133,16 +139,27 @@ final class ReplayedReplica<C, R> implements Closeable {
             durable.clear(); // an earlier replay leaves state, but no notes
         }
         if (start > 0) {
-            restore(start);
+            restore(source.openSnapshot(start), "the snapshot at index " + start + " in " + name);
         }
         entries = source.entriesAfter(start);
         index = start;
         usable = true;
     }
 
-    private void restore(long start) throws IOException {
-        String snapshot = "the snapshot at index " + start + " in " + name;
-        try (InputStream in = new BufferedInputStream(source.openSnapshot(start))) {
+    private void createMachine(@Nullable StateMachine previous) {
+        StateMachine fresh = Objects.requireNonNull(machines.get(), "the supplier returned null");
+        if (fresh == previous) {
+            throw new IllegalArgumentException(
+                    "the supplier returned the same state machine again; it must create a new one");
+        }
+        machine = fresh;
+        hasher = fresh.stateHasher();
+        state = new AppliedState();
+    }
+
+    /** Restores a snapshot file and closes it. Errors call it {@code snapshot}. */
+    void restore(InputStream file, String snapshot) throws IOException {
+        try (InputStream in = new BufferedInputStream(file)) {
             SnapshotReader reader = new SnapshotReader(in, snapshot);
             if (reader.meta().byReference()) {
                 throw new RefusedException(
@@ -159,7 +176,7 @@ final class ReplayedReplica<C, R> implements Closeable {
                         : new IOException(
                                 "the state machine could not restore " + snapshot + ": " + e, e);
             }
-            reader.finish();
+            index = reader.finish().position().index();
         }
         commit();
     }
@@ -247,7 +264,8 @@ final class ReplayedReplica<C, R> implements Closeable {
         if (!closed) {
             closed = true;
             usable = false;
-            try (source) {
+            Closeable owned = ownsSource ? source : () -> {};
+            try (owned) {
                 release();
             }
         }

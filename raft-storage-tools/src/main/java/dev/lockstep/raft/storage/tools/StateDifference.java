@@ -1,16 +1,21 @@
 package dev.lockstep.raft.storage.tools;
 
 import dev.lockstep.raft.model.StateHash;
+import dev.lockstep.raft.spi.ComparableState;
+import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
+import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -36,12 +41,69 @@ final class StateDifference {
         if (one.log() != other.log()) {
             return "the applied entries differ, so the replicas have different histories";
         }
-        return one.sessions() == other.sessions()
+        // Another release may encode the same results differently.
+        return one.sessions() == other.sessions() || !isSameRelease(first, second)
                 ? null
                 : "the client sessions or the results that they retain differ";
     }
 
-    private static @Nullable String ofMachines(
+    /** Like {@link #between}, but ignores the log hashes and the sessions. */
+    static @Nullable String ofMachines(ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second)
+            throws IOException {
+        String direct = directly(first, second);
+        if (direct == null || isSameRelease(first, second)) {
+            return direct;
+        }
+        // One direction alone would hide whatever that release's restore drops.
+        boolean compared = false;
+        for (ReplayedReplica<?, ?> reader : List.of(second, first)) {
+            if (reader.machine() instanceof DurableStateMachine) {
+                continue; // a second instance might share its store
+            }
+            ReplayedReplica<?, ?> writer = reader == first ? second : first;
+            try (ReplayedReplica<?, ?> copy =
+                    reader.scratch(writer + ", read by the other release")) {
+                if (transfer(writer.machine(), copy.machine())) {
+                    String found = reader == first ? directly(first, copy) : directly(copy, second);
+                    if (found != null) {
+                        return found;
+                    }
+                    compared = true;
+                }
+            }
+        }
+        return compared ? null : "neither release could be given the other's state, and " + direct;
+    }
+
+    private static boolean isSameRelease(
+            ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second) {
+        return first.machine().getClass().equals(second.machine().getClass())
+                && scheme(first) == scheme(second);
+    }
+
+    private static long scheme(ReplayedReplica<?, ?> replica) {
+        StateHasher hasher = replica.hasher();
+        return hasher == null ? 0 : hasher.scheme();
+    }
+
+    /** Copies a state through a snapshot, and returns false if the reader refuses it. */
+    private static boolean transfer(StateMachine writer, StateMachine reader) throws IOException {
+        Path file = Files.createTempFile("lockstep-replay", null);
+        try {
+            write(writer, file);
+            try (var in =
+                    new DataInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
+                reader.restore(in);
+                return true;
+            } catch (IOException | RuntimeException refused) {
+                return false;
+            }
+        } finally {
+            Files.delete(file);
+        }
+    }
+
+    private static @Nullable String directly(
             ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second) throws IOException {
         StateHasher oneHasher = first.hasher();
         StateHasher otherHasher = second.hasher();
@@ -54,16 +116,29 @@ final class StateDifference {
             OptionalLong one = first.machine().stateHash();
             OptionalLong other = second.machine().stateHash();
             if (one.isEmpty() || other.isEmpty()) {
-                return ofSnapshots(first, second);
+                return ofContents(first, second);
             }
             equal = one.equals(other);
         }
         if (equal) {
             return null;
         }
-        String bytes = ofSnapshots(first, second);
+        String contents = ofContents(first, second);
         return "the state hashes differ, "
-                + (bytes == null ? "but the snapshots are equal" : "and " + bytes);
+                + (contents == null ? "but the snapshots are equal" : "and " + contents);
+    }
+
+    /** Names the first path that differs if the state machine can, or else the first byte. */
+    private static @Nullable String ofContents(
+            ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second) throws IOException {
+        ComparableState.Difference found =
+                isSameRelease(first, second) && first.machine() instanceof ComparableState state
+                        ? state.firstStateDifference(second.machine())
+                        : null;
+        return found == null
+                ? ofSnapshots(first, second)
+                : "the first difference is at %s:\n  %s: %s\n  %s: %s"
+                        .formatted(found.path(), first, found.value(), second, found.otherValue());
     }
 
     /** Uses temporary files, because the heap already holds two states. */

@@ -160,13 +160,18 @@ final class SnapshotCatalog {
     /** Gives a temporary file its final name, durably. The caller has verified every byte. */
     void publish(String tempName, GroupId group, SnapshotId id) throws IOException {
         String name = SnapshotName.published(group, id.position());
+        finish(tempName, name);
+        names.add(name);
+        unusable.remove(name);
+        known.put(name, id);
+    }
+
+    /** Renames a temporary file durably, without listing it. */
+    void finish(String tempName, String name) throws IOException {
         checkOpen();
         disk.rename(tempName, name);
         names.remove(tempName);
         disk.syncDirectory();
-        names.add(name);
-        unusable.remove(name);
-        known.put(name, id);
     }
 
     InputStream openToRead(String name) throws IOException {

@@ -123,6 +123,30 @@ public final class SnapshotFiles implements SnapshotStore, Closeable {
 
     @Override
     public SnapshotId write(GroupId group, SnapshotMeta meta, Content content) throws IOException {
+        return write(group, meta, content, (tempName, id) -> catalog.publish(tempName, group, id));
+    }
+
+    @Override
+    public void keepDiverged(GroupId group, SnapshotMeta meta, Content content) throws IOException {
+        String name = SnapshotName.diverged(group);
+        SnapshotId unused =
+                write(group, meta, content, (tempName, id) -> catalog.finish(tempName, name));
+    }
+
+    @Override
+    public @Nullable InputStream openDiverged(GroupId group) throws IOException {
+        String name = SnapshotName.diverged(group);
+        return disk.list().contains(name) ? catalog.openToRead(name) : null;
+    }
+
+    /** Gives a verified temporary file its final name. */
+    private interface Destination {
+        void accept(String tempName, SnapshotId id) throws IOException;
+    }
+
+    private SnapshotId write(
+            GroupId group, SnapshotMeta meta, Content content, Destination destination)
+            throws IOException {
         String tempName = SnapshotName.taken(group);
         catalog.deleteIfExists(tempName);
         List<SnapshotId> before = list(group);
@@ -153,7 +177,7 @@ public final class SnapshotFiles implements SnapshotStore, Closeable {
                                 + group
                                 + "' is no longer needed");
             }
-            catalog.publish(tempName, group, id);
+            destination.accept(tempName, id);
             return id;
         } catch (IOException | RuntimeException | Error e) {
             catalog.deleteQuietly(tempName, e);

@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage.snapshot;
 
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.storage.io.FileNames;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,15 @@ public final class SnapshotName {
     public static String published(GroupId group, LogPosition position) {
         return prefix(group)
                 + String.format(Locale.ROOT, "%016x-%016x.dat", position.term(), position.index());
+    }
+
+    /**
+     * Returns the name of a diverged replica's state: that of a quarantined snapshot, which every
+     * release moves with the volume and none loads. No snapshot has position 0, so even a file that
+     * has lost the prefix is not loaded.
+     */
+    static String diverged(GroupId group) {
+        return FileNames.QUARANTINE_PREFIX + published(group, new LogPosition(0, 0));
     }
 
     /** Returns the common prefix of a group's files. */

@@ -32,6 +32,16 @@ final class WatchedSnapshots implements SnapshotStore {
     }
 
     @Override
+    public void keepDiverged(GroupId group, SnapshotMeta meta, Content content) throws IOException {
+        store.keepDiverged(group, meta, content); // not recorded, so recovering it is a violation
+    }
+
+    @Override
+    public @Nullable InputStream openDiverged(GroupId group) throws IOException {
+        return store.openDiverged(group);
+    }
+
+    @Override
     public void receive(GroupId group, SnapshotId id, long offset, Payload bytes)
             throws IOException {
         checker.group(group).snapshot(node, id.position());
