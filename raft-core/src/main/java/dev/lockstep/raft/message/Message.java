@@ -19,6 +19,7 @@ public sealed interface Message
                 RequestChange,
                 CountCopies,
                 CheckState,
+                CheckCommands,
                 Resignation,
                 ReplicaClosed,
                 ReachProbe,

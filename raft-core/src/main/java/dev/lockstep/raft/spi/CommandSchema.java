@@ -32,6 +32,22 @@ public interface CommandSchema {
         return true;
     }
 
+    /**
+     * Returns a hash of the code that {@link #decode} runs, or 0 (the default) if the description
+     * alone tells which commands it accepts. While a member with a hash differs from the proposing
+     * host in that hash or in its description, it decodes each command before the command enters
+     * the log.
+     */
+    default long codeHash() {
+        return 0;
+    }
+
+    /**
+     * Decodes a command as {@code apply} would, and throws if that fails. It must be fast and must
+     * not block. Implement it together with {@link #codeHash}.
+     */
+    default void decode(Payload command) {}
+
     /** Predicts whether a member can decode a command. It must be fast and must not block. */
     @FunctionalInterface
     interface Check {

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.spi;
 
 import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.CheckCommands;
 import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.ForwardProposal;
@@ -31,6 +32,7 @@ public enum Lane {
         if (message instanceof AppendEntries
                 || message instanceof ForwardProposal
                 || message instanceof ProposalReply
+                || message instanceof CheckCommands
                 || message instanceof EntryCopy) {
             return LOG;
         }

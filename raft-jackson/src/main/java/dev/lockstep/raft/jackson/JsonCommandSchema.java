@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the JSON of commands against the {@link SchemaGraph} of another release. */
@@ -23,8 +24,12 @@ final class JsonCommandSchema implements CommandSchema {
     private final SchemaGraph own;
     private final String description;
     private final JsonFactory factory;
+    private final long codeHash;
+    private final Consumer<Payload> decoder;
 
-    JsonCommandSchema(Shape root, JsonFactory factory) {
+    JsonCommandSchema(Shape root, JsonFactory factory, Consumer<Payload> decoder) {
+        this.codeHash = CodeHash.of(SchemaGraph.shapesIn(root));
+        this.decoder = decoder;
         this.own = SchemaGraph.of(root);
         this.description = own.text();
         this.factory = factory;
@@ -33,6 +38,16 @@ final class JsonCommandSchema implements CommandSchema {
     @Override
     public String description() {
         return description;
+    }
+
+    @Override
+    public long codeHash() {
+        return codeHash;
+    }
+
+    @Override
+    public void decode(Payload command) {
+        decoder.accept(command);
     }
 
     @Override

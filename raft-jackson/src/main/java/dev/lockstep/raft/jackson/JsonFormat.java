@@ -58,7 +58,7 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
     public CommandSchema commandSchema() {
         CommandSchema known = schema;
         if (known == null) {
-            known = new JsonCommandSchema(shape, factory);
+            known = new JsonCommandSchema(shape, factory, this::decode);
             schema = known;
         }
         return known;

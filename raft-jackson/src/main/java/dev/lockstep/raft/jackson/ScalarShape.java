@@ -229,6 +229,10 @@ final class ScalarShape<T> extends Shape {
         return type == URI.class ? value.toString() : format.apply(type.cast(value));
     }
 
+    Function<String, T> parser() {
+        return parse;
+    }
+
     boolean isValueType() {
         return syntax == Syntax.CHECKED_STRING && type != URI.class;
     }

@@ -49,6 +49,16 @@ record SchemaGraph(List<Node> nodes) {
         return new SchemaGraph(builder.nodes);
     }
 
+    /** Returns a shape and all that it contains, in the order of the nodes. */
+    static List<Shape> shapesIn(Shape root) {
+        Builder builder = new Builder();
+        builder.indexOf(root);
+        return builder.indexes.entrySet().stream()
+                .sorted(Map.Entry.comparingByValue())
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
     Node root() {
         return nodes.get(0);
     }

@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.zip.DeflaterOutputStream;
+import java.util.zip.Inflater;
 import java.util.zip.InflaterInputStream;
 
 /**
@@ -25,12 +26,13 @@ import java.util.zip.InflaterInputStream;
  * <pre>
  *   text    entry *(";" entry)
  *   entry   schema ":" ("*" / key *("," key))
- *   schema  the description in UTF-8, zlib and unpadded URL-safe Base64
+ *   schema  in unpadded URL-safe Base64: the description in UTF-8 and zlib, then the rest of the
+ *           {@link SchemaId}, which release 0.4 does not read
  *   key     a group's key, unsigned and in base 36
  * </pre>
  *
- * @param listed the descriptions by group key; an empty one means that the group has no schema
- * @param defaults the descriptions marked "*", which have too many groups to list
+ * @param listed the schema IDs by group key; an empty one means that the group has no schema
+ * @param defaults the schema IDs marked "*", which have too many groups to list
  */
 record AdvertisedSchemas(Map<Long, String> listed, List<String> defaults) {
     private static final int MAX_DESCRIPTION_BYTES = 1 << 20;
@@ -57,7 +59,7 @@ record AdvertisedSchemas(Map<Long, String> listed, List<String> defaults) {
         return new AdvertisedSchemas(listed, defaults);
     }
 
-    /** Returns the descriptions of which one is that of a group, or none if it has no schema. */
+    /** Returns the schema IDs of which one is that of a group, or none if it has no schema. */
     List<String> candidates(long group, Predicate<String> isRelated) {
         String description = listed.get(group);
         if (description == null) {
@@ -75,24 +77,32 @@ record AdvertisedSchemas(Map<Long, String> listed, List<String> defaults) {
         return compressed + ":" + (keys.isEmpty() ? "*" : keys);
     }
 
-    static String compress(String description) {
+    static String compress(String id) {
+        String description = SchemaId.description(id);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (OutputStream out = new DeflaterOutputStream(bytes)) {
             out.write(description.getBytes(UTF_8));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+        bytes.writeBytes(id.substring(description.length()).getBytes(UTF_8));
         return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toByteArray());
     }
 
     private static String decompress(String text) throws IOException {
         byte[] compressed = Base64.getUrlDecoder().decode(text);
-        try (InputStream in = new InflaterInputStream(new ByteArrayInputStream(compressed))) {
+        Inflater inflater = new Inflater();
+        try (InputStream in =
+                new InflaterInputStream(new ByteArrayInputStream(compressed), inflater)) {
             byte[] bytes = in.readNBytes(MAX_DESCRIPTION_BYTES);
             if (in.read() >= 0) {
                 throw new IOException("the description is too long");
             }
-            return new String(bytes, UTF_8);
+            int end = (int) inflater.getBytesRead();
+            return new String(bytes, UTF_8)
+                    + new String(compressed, end, compressed.length - end, UTF_8);
+        } finally {
+            inflater.end();
         }
     }
 }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.capability;
 
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.CommandSchema.Check;
@@ -18,17 +19,22 @@ final class LocalSchema {
     private static final int MAX_CACHED = 64;
 
     private final CommandSchema schema;
-    private final String description;
+    private final String id;
     private final Map<String, Optional<Check>> checks = new ConcurrentHashMap<>();
     private final Map<String, Boolean> related = new ConcurrentHashMap<>();
 
-    LocalSchema(CommandSchema schema, String description) {
+    LocalSchema(CommandSchema schema, String id) {
         this.schema = schema;
-        this.description = description;
+        this.id = id;
     }
 
-    String description() {
-        return description;
+    /** Returns the {@link SchemaId}. */
+    String id() {
+        return id;
+    }
+
+    void decode(Payload command) {
+        schema.decode(command);
     }
 
     boolean isRelated(String other) {
@@ -36,20 +42,21 @@ final class LocalSchema {
             related.clear();
         }
         try {
-            return other.equals(description) || related.computeIfAbsent(other, schema::isRelated);
+            return other.equals(id)
+                    || related.computeIfAbsent(SchemaId.description(other), schema::isRelated);
         } catch (RuntimeException e) {
             return false; // as for a description of unknown format
         }
     }
 
     /** Returns the checks for the descriptions that this schema understands. */
-    List<Check> checksFor(List<String> descriptions) {
+    List<Check> checksFor(List<String> ids) {
         if (checks.size() > MAX_CACHED) {
             checks.clear();
         }
         List<Check> found = new ArrayList<>();
-        for (String other : descriptions) {
-            checks.computeIfAbsent(other, this::create).ifPresent(found::add);
+        for (String other : ids) {
+            checks.computeIfAbsent(SchemaId.description(other), this::create).ifPresent(found::add);
         }
         return found;
     }

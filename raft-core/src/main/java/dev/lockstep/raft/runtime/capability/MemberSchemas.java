@@ -1,11 +1,11 @@
 package dev.lockstep.raft.runtime.capability;
 
 import dev.lockstep.raft.model.Configuration;
-import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.quorum.Quorum;
 import dev.lockstep.raft.runtime.proposal.HoldBack;
 import dev.lockstep.raft.spi.CommandSchema.Check;
 import java.util.ArrayList;
@@ -25,19 +25,22 @@ public final class MemberSchemas implements HoldBack {
     private final LocalSchema local;
     private final CapabilityTable table;
     private volatile Supplier<@Nullable Configuration> members = () -> null;
-    private volatile Differences differences = new Differences(null, -1, Map.of(), List.of());
+    private volatile Differences differences =
+            new Differences(null, -1, Map.of(), List.of(), List.of());
 
     /**
      * What follows from one configuration and one version of the table.
      *
      * @param differing the members by their checks, of which a command must pass one
-     * @param alike the other members that advertise the local schema
+     * @param alike the other members that advertise the local description
+     * @param releases see {@link #otherReleases}
      */
     private record Differences(
             @Nullable Configuration configuration,
             long version,
             Map<List<Check>, List<NodeId>> differing,
-            List<NodeId> alike) {}
+            List<NodeId> alike,
+            List<Release> releases) {}
 
     MemberSchemas(long group, LocalSchema local, CapabilityTable table) {
         this.group = group;
@@ -61,6 +64,25 @@ public final class MemberSchemas implements HoldBack {
         return !current.differing().isEmpty() || mayBeNewer(proposer, current);
     }
 
+    @Override
+    public List<Release> otherReleases() {
+        return current().releases();
+    }
+
+    @Override
+    public boolean hasQuorumWithout(List<ReplicaId> absent) {
+        Configuration configuration = members.get();
+        return configuration != null
+                && Quorum.reached(
+                                configuration.membership(), voter -> absent.contains(voter) ? 0 : 1)
+                        == 1;
+    }
+
+    @Override
+    public void decode(Payload command) {
+        local.decode(command);
+    }
+
     /** Returns whether a host may have accepted a command that this one cannot decode. */
     private boolean mayBeNewer(NodeId proposer, Differences current) {
         return !proposer.equals(self()) && !current.alike().contains(proposer);
@@ -77,7 +99,7 @@ public final class MemberSchemas implements HoldBack {
         Differences current = current();
         boolean isOfAnotherRelease =
                 current.differing().keySet().stream().anyMatch(checks -> passesOne(command, checks))
-                        && !passesOne(command, local.checksFor(List.of(local.description())));
+                        && !passesOne(command, local.checksFor(List.of(local.id())));
         return isOfAnotherRelease ? refusal(command, current, true) : null;
     }
 
@@ -91,17 +113,12 @@ public final class MemberSchemas implements HoldBack {
         if (checksSelf) {
             List<NodeId> nodes = new ArrayList<>(current.alike());
             nodes.add(self());
-            check(command, local.checksFor(List.of(local.description())), nodes, problems);
+            check(command, local.checksFor(List.of(local.id())), nodes, problems);
         }
         if (problems.isEmpty()) {
             return null;
         }
-        return new HeldBack(
-                "the command is held back, because "
-                        + String.join(", and ", problems)
-                        + "; nothing was done. Propose it again once every member runs a release"
-                        + " that supports it. A member that is down counts until it is upgraded or"
-                        + " removed");
+        return HoldBack.because(String.join(", and ", problems));
     }
 
     private static void check(
@@ -134,17 +151,22 @@ public final class MemberSchemas implements HoldBack {
 
     private Differences compare(@Nullable Configuration configuration, long version) {
         if (configuration == null) {
-            return new Differences(null, version, Map.of(), List.of());
+            return new Differences(null, version, Map.of(), List.of(), List.of());
         }
         Map<List<Check>, List<NodeId>> differing = new LinkedHashMap<>();
         List<NodeId> alike = new ArrayList<>();
+        Map<List<String>, List<ReplicaId>> releases = new LinkedHashMap<>();
+        String description = SchemaId.description(local.id());
         for (ReplicaId member : configuration.membership().replicas()) {
             NodeId node = member.node();
             if (member.isWitness() || node.equals(self())) {
                 continue;
             }
             List<String> theirs = table.schemasOf(node).candidates(group, local::isRelated);
-            if (theirs.contains(local.description())) {
+            if (!theirs.contains(local.id()) && theirs.stream().anyMatch(SchemaId::hasCodeHash)) {
+                releases.computeIfAbsent(theirs, unused -> new ArrayList<>()).add(member);
+            }
+            if (theirs.stream().map(SchemaId::description).anyMatch(description::equals)) {
                 alike.add(node);
             } else {
                 List<Check> checks = local.checksFor(theirs);
@@ -157,6 +179,11 @@ public final class MemberSchemas implements HoldBack {
                 configuration,
                 version,
                 differing.isEmpty() ? Map.of() : differing,
-                List.copyOf(alike));
+                List.copyOf(alike),
+                releases.isEmpty()
+                        ? List.of()
+                        : releases.entrySet().stream()
+                                .map(each -> new Release(each.getKey(), each.getValue()))
+                                .toList());
     }
 }

@@ -33,7 +33,7 @@ final class OwnSchemas {
     private boolean warned;
 
     private static final class Usage {
-        final String description;
+        final String id;
         final String compressed;
         final Set<Long> groups = new TreeSet<>();
         boolean isDefault;
@@ -41,13 +41,13 @@ final class OwnSchemas {
         /** Null until a group of this boot has the schema. */
         @Nullable LocalSchema local;
 
-        Usage(String description) {
-            this.description = description;
-            this.compressed = AdvertisedSchemas.compress(description);
+        Usage(String id) {
+            this.id = id;
+            this.compressed = AdvertisedSchemas.compress(id);
         }
 
         boolean hasSchema() {
-            return !description.equals(NO_SCHEMA);
+            return !id.equals(NO_SCHEMA);
         }
     }
 
@@ -55,23 +55,23 @@ final class OwnSchemas {
     OwnSchemas(AdvertisedSchemas previous, List<Long> storedGroups) {
         boolean hasUnlisted = false;
         for (long group : storedGroups) {
-            String description = previous.listed().get(group);
-            if (description != null) {
-                assign(group, usage(description));
+            String id = previous.listed().get(group);
+            if (id != null) {
+                assign(group, usage(id));
             }
-            hasUnlisted |= description == null;
+            hasUnlisted |= id == null;
         }
         if (hasUnlisted) {
-            previous.defaults().forEach(description -> makeDefault(usage(description)));
+            previous.defaults().forEach(id -> makeDefault(usage(id)));
         }
     }
 
     /** Records the schema of a group that is being opened, and returns its shared form. */
-    synchronized LocalSchema opened(long group, CommandSchema schema, String description) {
-        Usage usage = usage(description);
+    synchronized LocalSchema opened(long group, CommandSchema schema, String id) {
+        Usage usage = usage(id);
         LocalSchema local = usage.local;
         if (local == null) {
-            local = new LocalSchema(schema, description);
+            local = new LocalSchema(schema, id);
             usage.local = local;
         }
         if (!usage.isDefault && !listed.containsKey(group) && removePreviousDefault(local)) {
@@ -88,7 +88,7 @@ final class OwnSchemas {
                                 old.isDefault
                                         && old.local == null
                                         && old.hasSchema()
-                                        && successor.isRelated(old.description));
+                                        && successor.isRelated(old.id));
     }
 
     /** Records that a group has no schema, and returns whether the text may have changed. */
@@ -102,7 +102,7 @@ final class OwnSchemas {
     synchronized boolean removed(long group) {
         Usage usage = listed.remove(group);
         if (usage != null && usage.groups.remove(group) && usage.groups.isEmpty()) {
-            usages.remove(usage.description);
+            usages.remove(usage.id);
         }
         return usage != null && (usage.hasSchema() || advertises());
     }
@@ -111,8 +111,8 @@ final class OwnSchemas {
         return usages.values().stream().anyMatch(Usage::hasSchema);
     }
 
-    private Usage usage(String description) {
-        return usages.computeIfAbsent(description, Usage::new);
+    private Usage usage(String id) {
+        return usages.computeIfAbsent(id, Usage::new);
     }
 
     private void assign(long group, Usage usage) {

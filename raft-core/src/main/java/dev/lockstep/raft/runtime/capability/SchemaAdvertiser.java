@@ -25,14 +25,14 @@ public final class SchemaAdvertiser {
 
     /** Advertises a group's schema, and returns the check for its commands if it has one. */
     public @Nullable MemberSchemas opened(
-            GroupId group, @Nullable CommandSchema schema, String description) {
+            GroupId group, @Nullable CommandSchema schema, String description, long codeHash) {
         if (schema == null || description.isEmpty()) {
             if (own.openedWithoutSchema(group.key())) {
                 changed();
             }
             return null;
         }
-        LocalSchema local = own.opened(group.key(), schema, description);
+        LocalSchema local = own.opened(group.key(), schema, SchemaId.of(description, codeHash));
         changed();
         return new MemberSchemas(group.key(), local, attributes.capabilities());
     }

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.loop;
 
 import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.CheckCommands;
 import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.ForwardProposal;
@@ -8,6 +9,7 @@ import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Lane;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
@@ -57,6 +59,10 @@ public final class InboundLimiter {
             bytes += forward.payload().size();
         } else if (message instanceof ProposalReply reply) {
             bytes += reply.result().size();
+        } else if (message instanceof CheckCommands check) {
+            for (Payload command : check.commands()) {
+                bytes += Entry.OVERHEAD_BYTES + command.size();
+            }
         } else if (message instanceof EntryCopy copy) {
             bytes += copy.entry().weightBytes();
         } else if (message instanceof CompressedChunk chunk) {

@@ -215,6 +215,7 @@ public final class HostGroups {
         RaftOptions groupOptions = options.of(group);
         CommandSchema schema = machine.commandSchema();
         String description = schema == null ? "" : schema.description();
+        long codeHash = schema == null ? 0 : schema.codeHash();
         GroupHandle handle;
         LoopPlacement.Assignment assignment;
         long seed;
@@ -236,7 +237,7 @@ public final class HostGroups {
             }
             seed = random.nextLong();
             assignment = placement.assign(group);
-            MemberSchemas holdBack = schemas.opened(group, schema, description);
+            MemberSchemas holdBack = schemas.opened(group, schema, description, codeHash);
             ProposalValidator validator = new ProposalValidator(machine, holdBack);
             // Request IDs start at a random value, so that a reply sent to an earlier process
             // matches no request of this one.

@@ -100,6 +100,19 @@ final class HeldForwards {
         return held;
     }
 
+    Held first() {
+        return requireNonNull(queue).getFirst();
+    }
+
+    /** Adds the first proposals to a batch, until it is full. */
+    void fill(TrialDecoding.Batch batch) {
+        for (Held each : requireNonNull(queue)) {
+            if (!batch.add(each.message.kind(), each.message.payload())) {
+                return;
+            }
+        }
+    }
+
     EntryKind firstKind() {
         return requireNonNull(queue).getFirst().message.kind();
     }

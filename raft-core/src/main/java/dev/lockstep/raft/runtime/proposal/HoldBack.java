@@ -1,8 +1,11 @@
 package dev.lockstep.raft.runtime.proposal;
 
+import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.ReplicaId;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps a command out of a group's log while a member cannot decode it. Thread-safe. */
@@ -19,6 +22,28 @@ public interface HoldBack {
      */
     @Nullable NotDone refusalOfUndecodable(Payload command);
 
+    /** The members that advertise the same schemas, so that one can answer for all. */
+    record Release(List<String> schemas, List<ReplicaId> members) {}
+
+    /** Returns the releases whose code may refuse a command that fits their description. */
+    List<Release> otherReleases();
+
+    /** Returns whether the group keeps its quorum if these members halt. */
+    boolean hasQuorumWithout(List<ReplicaId> absent);
+
+    /** Decodes a command with this host's code, and throws if that fails. */
+    void decode(Payload command);
+
     /** Returns the host that this object belongs to. */
     NodeId self();
+
+    /** Returns the failure for a reason such as "n2 cannot decode it". */
+    static HeldBack because(String reason) {
+        return new HeldBack(
+                "the command is held back, because "
+                        + reason
+                        + "; nothing was done. Propose it again once every member runs a release"
+                        + " that supports it. A member that is down counts until it is upgraded or"
+                        + " removed");
+    }
 }

@@ -38,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An urgent command is never held. It waits only for the window that is already in the log.
  *
+ * <p>During a deploy, every command also waits for {@link TrialDecoding}.
+ *
  * <p>Confined to the core loop.
  */
 public final class ProposalGate {
@@ -71,6 +73,10 @@ public final class ProposalGate {
     private final HeldForwards forwards;
     private final ProposalAppender appender;
     private final Forwarder forwarder;
+
+    /** Null if the state machine has no command schema. */
+    private final @Nullable TrialDecoding trials;
+
     private final RefusalCauses refusals;
     private final Consumer<@Nullable Overloaded> overloaded;
 
@@ -91,6 +97,7 @@ public final class ProposalGate {
             LocalProposals local,
             AppendedProposals appended,
             Forwarder forwarder,
+            @Nullable TrialDecoding trials,
             RefusalCauses refusals,
             Consumer<@Nullable Overloaded> overloaded) {
         this.core = core;
@@ -103,6 +110,7 @@ public final class ProposalGate {
         this.local = local;
         this.appender = new ProposalAppender(core, memory, local, appended, refusals);
         this.forwarder = forwarder;
+        this.trials = trials;
         this.refusals = refusals;
         this.overloaded = overloaded;
     }
@@ -117,8 +125,9 @@ public final class ProposalGate {
         } else if (!leads() || message.term() != core.term()) {
             update(nowNanos); // the held proposals are returned first
             reply.notLeader();
-        } else if (message.isUrgent()
-                || (!isHolding() && mayAppend(message.kind(), deadlineNanos, nowNanos))) {
+        } else if (!(from.isWitness() && trials != null && trials.isNeeded())
+                && (message.isUrgent()
+                        || (!isHolding() && mayAppend(message.kind(), deadlineNanos, nowNanos)))) {
             appender.append(from, message, message.after(), reply, List.of());
         } else if (forwards.bytes() >= options.maxUncommittedBytes()
                 || !memory.mayHold(forwards.heapBytes(), message.kind(), message.payload())) {
@@ -131,6 +140,9 @@ public final class ProposalGate {
 
     /** Follows the core's progress and role. Called in every turn, before {@link #offer}. */
     public void update(long nowNanos) {
+        if (trials != null) {
+            trials.update(nowNanos);
+        }
         if (leads()) {
             window().update(core.commitIndex(), core.appliedIndex(), nowNanos);
             refuseNearDeadline(nowNanos);
@@ -154,10 +166,68 @@ public final class ProposalGate {
      * @return false if no leader takes them now, so that the caller must back off
      */
     public boolean offer(long nowNanos) {
+        boolean taken = offerDecided(nowNanos);
+        while (taken && trials != null && trials.ask(this::addUndecided, nowNanos)) {
+            taken = offerDecided(nowNanos);
+        }
+        return taken;
+    }
+
+    /**
+     * Fills a batch from the queues if one of them waits for it, starting with the next in turn.
+     */
+    private void addUndecided(TrialDecoding.Batch batch) {
+        if (local.hasUrgent()) {
+            fill(batch, local.firstUrgent());
+        }
+        if (firstAwaitsTrial()) {
+            if (!isFirstLocal()) {
+                forwards.fill(batch);
+            }
+            if (local.isWaiting()) {
+                fill(batch, local.firstWaiting());
+            }
+            if (isFirstLocal() && forwards.size() > 0) {
+                forwards.fill(batch);
+            }
+        }
+    }
+
+    private static void fill(TrialDecoding.Batch batch, Proposal first) {
+        Proposal each = first;
+        while (each != null && batch.add(each.kind, each.payload())) {
+            each = each.next;
+        }
+    }
+
+    private boolean awaitsTrial(Proposal proposal) {
+        return trials != null && trials.awaits(proposal.kind, proposal.payload());
+    }
+
+    private boolean firstAwaitsTrial() {
+        if (trials == null || held() == 0) {
+            return false;
+        }
+        if (isFirstLocal()) {
+            return awaitsTrial(local.firstWaiting());
+        }
+        HeldForwards.Held first = forwards.first();
+        return first.from.isWitness()
+                && trials.awaits(first.message.kind(), first.message.payload());
+    }
+
+    /**
+     * Returns when a request to other releases is repeated, or {@code Long.MAX_VALUE} without one.
+     */
+    public long trialDeadlineNanos() {
+        return trials == null ? NEVER : trials.deadlineNanos();
+    }
+
+    private boolean offerDecided(long nowNanos) {
         if (!leads() && (core.role() != Role.FOLLOWER || core.leader() == null)) {
             return false;
         }
-        while (local.hasUrgent()) {
+        while (local.hasUrgent() && !awaitsTrial(local.firstUrgent())) {
             if (!offerOne(local.firstUrgent(), nowNanos)) {
                 return false;
             }
@@ -170,7 +240,7 @@ public final class ProposalGate {
             appendBatch(nowNanos);
             return true;
         }
-        while (local.isWaiting() && !awaitsResults()) {
+        while (local.isWaiting() && !awaitsResults() && !awaitsTrial(local.firstWaiting())) {
             if (!offerOne(local.firstWaiting(), nowNanos)) {
                 return false;
             }
@@ -179,12 +249,21 @@ public final class ProposalGate {
     }
 
     private void appendBatch(long nowNanos) {
-        while (held() > 0 && mayAppend(firstKind(), firstDeadlineNanos(), nowNanos)) {
+        while (held() > 0
+                && !firstAwaitsTrial()
+                && mayAppend(firstKind(), firstDeadlineNanos(), nowNanos)) {
             if (isFirstLocal()) {
                 offerOne(local.firstWaiting(), nowNanos);
             } else {
                 HeldForwards.Held first = forwards.removeFirst();
-                appender.append(first.from, first.message, first.after, first.reply, first.retries);
+                NotDone refusal = trials == null ? null : trials.refusal(first.message.payload());
+                if (refusal == null) {
+                    appender.append(
+                            first.from, first.message, first.after, first.reply, first.retries);
+                } else {
+                    first.reply.invalid(refusal);
+                    first.retries.forEach(retry -> retry.invalid(refusal));
+                }
             }
             refuseNearDeadline(nowNanos);
         }
@@ -201,6 +280,9 @@ public final class ProposalGate {
         }
         // Checked again: the members may have been unknown, or have changed since.
         NotDone refusal = validator.heldBack(proposal.kind, proposal.payload());
+        if (refusal == null && trials != null) {
+            refusal = trials.refusal(proposal.payload());
+        }
         if (refusal != null) {
             local.refuse(proposal, refusal);
         } else if (!memory.hasSpaceForResult(
@@ -222,6 +304,9 @@ public final class ProposalGate {
         }
         if (held() == 0) {
             stopHolding();
+        }
+        if (trials != null && !hasProposals()) {
+            trials.clear();
         }
     }
 

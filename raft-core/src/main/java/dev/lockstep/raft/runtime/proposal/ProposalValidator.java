@@ -173,7 +173,11 @@ public final class ProposalValidator {
         return command == null ? null : refusal(command);
     }
 
-    private static @Nullable Payload commandIn(EntryKind kind, Payload payload) {
+    @Nullable HoldBack holdBack() {
+        return holdBack;
+    }
+
+    static @Nullable Payload commandIn(EntryKind kind, Payload payload) {
         if (kind == EntryKind.SESSION_COMMAND) {
             SessionCommand numbered = SessionCommandFormat.decode(payload);
             return numbered == null ? null : numbered.command();

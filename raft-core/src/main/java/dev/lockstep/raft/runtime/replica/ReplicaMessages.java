@@ -4,6 +4,7 @@ import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.CheckCommands;
 import dev.lockstep.raft.message.CheckState;
 import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.CountCopies;
@@ -145,6 +146,8 @@ final class ReplicaMessages {
             admin.onCountCopies(from, count);
         } else if (message instanceof CheckState check) {
             admin.onCheckState(from, check);
+        } else if (message instanceof CheckCommands check) {
+            proposals.onCheckCommands(from, check);
         } else if (message instanceof RequestLogTime request) {
             if (!driver.isStopped()) {
                 logTime.onRequest(from, request);

@@ -1,8 +1,10 @@
 package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.message.CheckCommands;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.ProposalReply;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
@@ -18,6 +20,7 @@ import dev.lockstep.raft.runtime.proposal.ProposalGate;
 import dev.lockstep.raft.runtime.proposal.ProposalMemory;
 import dev.lockstep.raft.runtime.proposal.ProposalValidator;
 import dev.lockstep.raft.runtime.proposal.ReplyGrace;
+import dev.lockstep.raft.runtime.proposal.TrialDecoding;
 import dev.lockstep.raft.runtime.request.RefusalCauses;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyFields;
@@ -45,6 +48,7 @@ public final class ReplicaProposals {
     private final RefusalCauses refusals;
     private final Forwarder forwarder;
     private final ProposalGate gate;
+    private final @Nullable TrialDecoding trials;
     private final ReplySender replies;
 
     /** Null until a reply to a forwarded proposal is overdue. */
@@ -80,6 +84,9 @@ public final class ReplicaProposals {
         this.appended = appended;
         this.refusals = new RefusalCauses(admission::retryHint);
         this.forwarder = new Forwarder(local, refusals, network);
+        this.trials =
+                TrialDecoding.of(
+                        validator, network, context::nextId, this::isConnected, driver::options);
         this.gate =
                 new ProposalGate(
                         core,
@@ -90,6 +97,7 @@ public final class ReplicaProposals {
                         local,
                         appended,
                         forwarder,
+                        trials,
                         refusals,
                         admission::queueFull);
         this.replies = replies;
@@ -140,8 +148,17 @@ public final class ReplicaProposals {
         return forwarder.awaitsReply(reply.id());
     }
 
+    void onCheckCommands(ReplicaId from, CheckCommands request) {
+        if (trials != null) {
+            replies.to(from, request.id()).done(0, trials.answer(request));
+        }
+    }
+
     void onReply(ReplicaId from, ProposalReply reply) {
         hasProposals = true;
+        if (trials != null && trials.onReply(from, reply)) {
+            return;
+        }
         long now = driver.nowNanos();
         if (reply.outcome() == ProposalReply.Outcome.OVERLOADED) {
             admission.refusedByLeader(ReplyFields.retryHint(reply), now);
@@ -159,11 +176,7 @@ public final class ReplicaProposals {
 
     void leaderChanged(@Nullable ReplicaId leader, long term) {
         forwarder.leaderChanged(leader, term, context.clock().nanoTime());
-        forwarder.awaitFormerLeader(
-                leader,
-                term,
-                node -> context.coreLoop().peers().states().getOrDefault(node, false),
-                context.clock().nanoTime());
+        forwarder.awaitFormerLeader(leader, term, this::isConnected, context.clock().nanoTime());
         pause.end();
     }
 
@@ -256,18 +269,26 @@ public final class ReplicaProposals {
 
     private long proposalDeadlineNanos(long now) {
         long deadline = Math.min(local.deadlineNanos(), Math.max(replyDeadlineNanos(), now + 1));
+        // While other releases are asked, their reply brings the next offer.
+        long trialNanos = gate.trialDeadlineNanos();
+        long offerNanos = trialNanos == Long.MAX_VALUE ? now + 1 : Math.max(trialNanos, now + 1);
+        deadline = Math.min(deadline, Math.max(trialNanos, now + 1));
         if (gate.isHolding()) {
             deadline = Math.min(deadline, Math.max(gate.deadlineNanos(), now + 1));
         } else if (local.isWaiting() && !gate.awaitsResults()) {
             deadline =
                     Math.min(
                             deadline,
-                            pause.nextOfferNanos(Math.max(forwarder.holdUntilNanos(), now + 1)));
+                            pause.nextOfferNanos(Math.max(forwarder.holdUntilNanos(), offerNanos)));
         }
         if (local.hasUrgent()) {
-            deadline = Math.min(deadline, pause.nextOfferNanos(now + 1));
+            deadline = Math.min(deadline, pause.nextOfferNanos(offerNanos));
         }
         return Math.min(deadline, pause.nextOfferNanos(local.resumeNanos()));
+    }
+
+    private boolean isConnected(NodeId node) {
+        return context.coreLoop().peers().states().getOrDefault(node, false);
     }
 
     private long electionTimeoutNanos() {

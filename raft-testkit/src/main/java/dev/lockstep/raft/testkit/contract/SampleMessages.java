@@ -4,6 +4,7 @@ import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.AppendRejected;
 import dev.lockstep.raft.message.AttributesReply;
+import dev.lockstep.raft.message.CheckCommands;
 import dev.lockstep.raft.message.CheckState;
 import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.CountCopies;
@@ -152,6 +153,7 @@ final class SampleMessages {
                                 new RequestSleep(TERM, POSITION, INDEX),
                                 new CountCopies(ID, INDEX),
                                 new CheckState(ID, INDEX, true),
+                                new CheckCommands(ID, List.of(Payload.of("a"), Payload.EMPTY)),
                                 new RequestLogTime(ID),
                                 new RequestAttributes(ID, INDEX),
                                 new AttributesReply(ID, Map.of("client", "n1:7100", "zone", "a")),

@@ -4,6 +4,7 @@ import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.AppendRejected;
 import dev.lockstep.raft.message.AttributesReply;
+import dev.lockstep.raft.message.CheckCommands;
 import dev.lockstep.raft.message.CheckState;
 import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.CountCopies;
@@ -167,6 +168,7 @@ public final class Samples {
             case 35 -> new ReplicaClosed();
             case 36 -> new ReachProbe(NodeId.of("n" + index), random.nextBoolean());
             case 37 -> new CheckState(number(random), index, random.nextBoolean());
+            case 38 -> new CheckCommands(number(random), List.of(Payload.of(index), Payload.EMPTY));
             default -> throw new IllegalArgumentException("no sample for kind " + kind);
         };
     }

@@ -3,10 +3,13 @@ package dev.lockstep.raft.transport.netty.format;
 import static com.google.protobuf.WireFormat.WIRETYPE_FIXED64;
 import static com.google.protobuf.WireFormat.WIRETYPE_VARINT;
 
+import com.google.protobuf.ByteString;
+import dev.lockstep.raft.message.CheckCommands;
 import dev.lockstep.raft.message.CheckState;
 import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.message.StateReport;
 import dev.lockstep.raft.message.StateVerdict;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.transport.netty.wire.Wire;
 
@@ -33,6 +36,25 @@ final class StateFormats {
                                 .setRetry(m.retry())
                                 .build(),
                 w -> new CheckState(w.getId(), w.getAfterIndex(), w.getRetry()));
+        formats.generated(
+                Wire.Envelope.CHECK_COMMANDS_FIELD_NUMBER,
+                CheckCommands.class,
+                Wire.CheckCommands.getDefaultInstance(),
+                m -> {
+                    Wire.CheckCommands.Builder w = Wire.CheckCommands.newBuilder().setId(m.id());
+                    m.commands()
+                            .forEach(
+                                    each ->
+                                            w.addCommands(
+                                                    ByteString.copyFrom(each.asByteBuffer())));
+                    return w.build();
+                },
+                w ->
+                        new CheckCommands(
+                                w.getId(),
+                                w.getCommandsList().stream()
+                                        .map(each -> Payload.wrap(each.toByteArray()))
+                                        .toList()));
         formats.generated(
                 Wire.Envelope.STATE_REPORT_FIELD_NUMBER,
                 StateReport.class,

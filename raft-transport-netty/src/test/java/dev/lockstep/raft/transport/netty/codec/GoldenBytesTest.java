@@ -7,6 +7,7 @@ import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.AppendRejected;
 import dev.lockstep.raft.message.AttributesReply;
+import dev.lockstep.raft.message.CheckCommands;
 import dev.lockstep.raft.message.CheckState;
 import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.CountCopies;
@@ -348,6 +349,7 @@ class GoldenBytesTest {
         messages.put("FetchEntry", new FetchEntry(at));
         messages.put("CountCopies", new CountCopies(9, 300));
         messages.put("CheckState", new CheckState(9, 300, true));
+        messages.put("CheckCommands", new CheckCommands(9, List.of(Payload.of("a"))));
         messages.put("RequestAttributes", new RequestAttributes(9, 7));
         messages.put("AttributesReply", new AttributesReply(9, Map.of("a", "b")));
         messages.put("ReplicaClosed", new ReplicaClosed());
