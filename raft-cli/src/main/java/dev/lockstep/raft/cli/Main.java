@@ -132,6 +132,7 @@ public final class Main {
                         .addSubcommand(new DoctorCommand(connection, output))
                         .addSubcommand(new ResourcesCommand(connection, output))
                         .addSubcommand(new MembersCommand(connection, output))
+                        .addSubcommand(new ResetCommand(connection, output))
                         .addSubcommand(new BackupCommand(connection, output))
                         .addSubcommand(new OptionsCommand(connection, output))
                         .addSubcommand(new LocksCommand(connection, output))

@@ -143,6 +143,14 @@ public final class RaftCore {
         this(recovered, initialNodes, List.of(), options, seed, nowNanos);
     }
 
+    /**
+     * Accepts no entries until a peer's snapshot has replaced the state. Called on an empty
+     * replica, before any event.
+     */
+    public void requireSnapshot() {
+        state.requireSnapshot();
+    }
+
     /** Handles one event on a host whose log time equals its wall clock. */
     public void step(long nowNanos, long wallMillis, Event event) {
         step(nowNanos, wallMillis, wallMillis, event);

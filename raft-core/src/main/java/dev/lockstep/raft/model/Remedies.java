@@ -55,7 +55,7 @@ final class Remedies {
             case DIRECTORY_LOCKED ->
                     "Stop the other process that uses the directory. Do not delete the lock file.";
             case LOG_CORRUPT ->
-                    "Check the disk. If the replica does not repair itself and a majority is healthy, keep its directory and replace the node.";
+                    "Check the disk. If the replica does not repair itself and a majority is healthy, copy its directory and run 'lockstep reset NODE --group GROUP', or replace the node.";
             case LOG_GAP ->
                     "Start from the complete directory. If that is gone and a majority is healthy, replace the node.";
             case SNAPSHOT_CORRUPT ->
@@ -65,9 +65,9 @@ final class Remedies {
             case STORAGE_FAILED ->
                     "Repair or mount the disk, and restart the node. If errors persist, replace the node.";
             case STATE_DIVERGED ->
-                    "Look for nondeterminism, different code versions or faulty memory, then replace the replica. A restart is not enough.";
+                    "Look for nondeterminism, different code versions or faulty memory, then run 'lockstep reset NODE --group GROUP'. A restart is not enough.";
             case STATE_MISMATCH ->
-                    "Open the group with the store that belongs to this directory, or reset the replica.";
+                    "Open the group with the store that belongs to this directory, or run 'lockstep reset NODE --group GROUP'.";
             case STATE_MACHINE_FAILED ->
                     "Fix the state machine in the same way on all nodes, or repair its store, then restart. Replay reproduces a failed command from a stopped host's directory (docs/guides/replay.md). Restart all halted nodes before you wait for readiness.";
             case BUG -> "Restart the node, and report the fault with its log.";

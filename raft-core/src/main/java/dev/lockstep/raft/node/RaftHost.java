@@ -24,7 +24,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -207,6 +210,25 @@ public final class RaftHost extends HostOperations implements AutoCloseable {
      */
     public CompletableFuture<Void> removeThoughMember(String group) {
         return call(() -> runtime.groups().remove(GroupId.of(group), true));
+    }
+
+    /**
+     * Deletes the replica of an open group, and rebuilds it from its peers under a new incarnation,
+     * which asks the leader to replace the old one. The {@link RaftGroup}, its listeners and its
+     * state machine stay in use. Prefer {@code lockstep reset}, which supplies the check.
+     *
+     * @param check confirms that a healthy quorum of other voters holds the leader's whole log, and
+     *     that none of them is being reset. The replica receives no messages until its result
+     *     completes, and continues unchanged if that fails. It must not block
+     * @return a future that completes when the empty replica has opened; use {@link
+     *     RaftGroup#awaitReady} to wait for its state. It fails with the check's error, with {@link
+     *     NotDone} if the replica leads or is not open, and with {@link OutcomeUnknown} if the
+     *     reset was interrupted
+     */
+    public CompletableFuture<Void> reset(
+            String group, Supplier<? extends CompletionStage<?>> check) {
+        Objects.requireNonNull(check, "check");
+        return call(() -> runtime.groups().reset(GroupId.of(group), check));
     }
 
     /**

@@ -16,6 +16,7 @@ import dev.lockstep.raft.admin.api.LeadershipResult;
 import dev.lockstep.raft.admin.api.MembersRequest;
 import dev.lockstep.raft.admin.api.OptionsInfo;
 import dev.lockstep.raft.admin.api.OptionsRequest;
+import dev.lockstep.raft.admin.api.ResetRequest;
 import dev.lockstep.raft.admin.api.ResourcesInfo;
 import dev.lockstep.raft.admin.api.RevokeRequest;
 import dev.lockstep.raft.admin.api.SnapshotRequest;
@@ -83,6 +84,7 @@ public final class AdminApi implements AutoCloseable {
                     "/v1/resume",
                     "/v1/balance",
                     "/v1/snapshot",
+                    ResetRequest.PATH,
                     OptionsRequest.PATH,
                     "/v1/backup",
                     "/v1/leases/revoke",
@@ -107,6 +109,7 @@ public final class AdminApi implements AutoCloseable {
     private final SharedCall<Diagnosis> diagnoses;
     private final GroupQueries queries;
     private final GroupOperations operations;
+    private final ReplicaResets resets;
     private final CoordinationApi coordination;
 
     /** A response, whose body is a {@link Download} or a record to send as JSON. */
@@ -139,6 +142,7 @@ public final class AdminApi implements AutoCloseable {
         diagnoses = new SharedCall<>(doctor::diagnose, executor);
         queries = new GroupQueries(host, survey);
         operations = new GroupOperations(host, survey);
+        resets = new ReplicaResets(host, survey);
         coordination = new CoordinationApi(host, operations, executor);
         registrations.add(host.reportFindings(comparisons));
         if (tls != null) {
@@ -166,8 +170,12 @@ public final class AdminApi implements AutoCloseable {
                                 CompletableFuture.completedFuture(BackupReporter.report(host));
                         case "/v1/cluster" -> survey.cluster();
                         case GroupQueries.PAGE_PATH -> queries.page(query);
-                        case GroupQueries.DETAIL_PATH ->
-                                queries.detail(query.apply("name"), addressee != null);
+                        case GroupQueries.DETAIL_PATH -> {
+                            if (query.apply(ReplicaResets.PARAMETER) != null) {
+                                resets.requireNone(query.apply("name"));
+                            }
+                            yield queries.detail(query.apply("name"), addressee != null);
+                        }
                         case NodeFacts.PATH ->
                                 CompletableFuture.completedFuture(FactsCollector.collect(host));
                         case Diagnosis.PATH -> diagnose();
@@ -203,6 +211,7 @@ public final class AdminApi implements AutoCloseable {
                                     operations.transfer(parse(json, TransferRequest.class));
                             case "/v1/snapshot" ->
                                     operations.snapshot(parse(json, SnapshotRequest.class));
+                            case ResetRequest.PATH -> resets.reset(parse(json, ResetRequest.class));
                             case "/v1/backup" -> backup(parse(json, BackupRequest.class));
                             case OptionsRequest.PATH ->
                                     changeOptions(parse(json, OptionsRequest.class));

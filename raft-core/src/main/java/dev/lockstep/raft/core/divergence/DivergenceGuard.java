@@ -83,9 +83,9 @@ public final class DivergenceGuard {
                             evidence
                                     + "This replica applied different entries from the "
                                     + "majority, so neither its log nor its state can be "
-                                    + "trusted. It has stopped and must not vote again. Keep "
-                                    + "its directory as evidence, and start this node with an "
-                                    + "empty one.");
+                                    + "trusted. It has stopped and must not vote again. Copy "
+                                    + "its directory as evidence, then run "
+                                    + "'lockstep reset NODE --group GROUP'.");
             case SESSIONS, MACHINE ->
                     new Fault(
                             Fault.Code.STATE_DIVERGED,
@@ -95,9 +95,8 @@ public final class DivergenceGuard {
                                     + "This replica has stopped because its results may be "
                                     + "wrong. Its log is intact, but a recent snapshot may "
                                     + "contain the difference and would be restored on "
-                                    + "reopening. Keep its directory as evidence, start from an"
-                                    + " empty one, and replace the node through a membership "
-                                    + "change.");
+                                    + "reopening. Copy its directory as evidence, then run "
+                                    + "'lockstep reset NODE --group GROUP'.");
         };
     }
 }

@@ -258,12 +258,19 @@ public final class Follower extends RoleState {
             state.health.readiness.leaderCommitted(append.commit(), state.log.lastIndex());
             state.health.fullDiskLag.committed(append.commit());
             state.heardLeader(from, append.commit());
-            appends.onAppendEntries(from, append);
+            if (state.awaitsFirstSnapshot()) {
+                state.fetchFirstSnapshot(from, append.commit());
+            } else {
+                appends.onAppendEntries(from, append);
+            }
         } else if (message instanceof Heartbeat heartbeat) {
             if (heartbeat.commit() == 0) { // the leader is probing, so an append follows
                 state.heardLeader(from, Abstention.UNKNOWN);
             }
             onHeartbeat(from, heartbeat);
+            if (state.awaitsFirstSnapshot()) {
+                state.fetchFirstSnapshot(from, 0);
+            }
         } else if (message instanceof RequestSleep request) {
             onRequestSleep(from, request);
         } else if (message instanceof InstallSnapshot offer) {

@@ -69,6 +69,9 @@ public final class RaftState {
     // Most replicas never need these, so they are created on first use.
     private @Nullable SnapshotFetcher snapshotFetcher;
     private @Nullable LogRepair repair;
+
+    private boolean requiresSnapshot;
+    private long firstSnapshotIndex;
     private @Nullable DivergenceGuard divergence;
     private @Nullable Abstention abstention;
 
@@ -133,6 +136,30 @@ public final class RaftState {
         unopened = new UnopenedVoters(env, bootstrap, outbox, configurations, histories);
         if (corrupt.exist()) {
             repair = newRepair();
+        }
+    }
+
+    /** Makes this empty replica start from a peer's snapshot, instead of the first entry. */
+    public void requireSnapshot() {
+        assert log.lastIndex() == 0 : "the log ends at " + log.last();
+        requiresSnapshot = true;
+    }
+
+    /** Returns whether the snapshot of {@link #requireSnapshot} has yet to be installed. */
+    public boolean awaitsFirstSnapshot() {
+        return requiresSnapshot && log.base().index() == 0;
+    }
+
+    /**
+     * Requests a snapshot at or after the first commit index heard, so that the used state machine
+     * does not go back. A moving target could restart the download forever.
+     */
+    void fetchFirstSnapshot(ReplicaId leader, long commit) {
+        if (firstSnapshotIndex == 0) {
+            firstSnapshotIndex = commit;
+        }
+        if (firstSnapshotIndex > 0) {
+            snapshotFetcher().want(leader, leader, firstSnapshotIndex);
         }
     }
 

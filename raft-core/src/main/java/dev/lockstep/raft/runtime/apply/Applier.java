@@ -87,6 +87,9 @@ public final class Applier {
 
     private volatile boolean hasSessions;
 
+    /** Whether the state machine still holds the state of a replica that was reset. */
+    private volatile boolean obsolete;
+
     /** Null unless the replica leads. */
     private volatile @Nullable ScheduleReader schedule;
 
@@ -440,7 +443,7 @@ public final class Applier {
     /** Enqueues reads, as one task. Called on the core loop. */
     public void query(List<PendingRead<?>> reads) {
         if (queries == null) {
-            queries = new QueryRunner(group, machine, durable, applyQueue, clock, this);
+            queries = new QueryRunner(group, machine, applyQueue, clock, this);
         }
         queries.query(reads);
     }
@@ -450,8 +453,19 @@ public final class Applier {
         return new StateSnapshots(group, machine, durable, applyQueue, events, clock, this);
     }
 
+    /** Refuses reads until a snapshot is restored. Called before the first entry. */
+    public void markObsolete() {
+        obsolete = true;
+    }
+
+    /** Returns whether the state is left from before a reset. Called on the apply queue. */
+    boolean isObsolete() {
+        return obsolete || (durable != null && durable.isObsolete());
+    }
+
     /** Continues after a restored snapshot. Called on the apply queue. */
     void restored(long snapshotIndex) {
+        obsolete = false;
         appliedIndex = Math.max(durable == null ? 0 : durable.reached().index(), snapshotIndex);
         nextIndex = 0;
         events.skipTo(appliedIndex);

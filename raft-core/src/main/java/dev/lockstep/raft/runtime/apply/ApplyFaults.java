@@ -10,9 +10,9 @@ import dev.lockstep.raft.runtime.loop.Throwables;
 public final class ApplyFaults {
     /** Explains how to reset one group without affecting the others in its directory. */
     static final String RESET_ADVICE =
-            ". Otherwise, reset only this group's replica: close it, call "
-                    + "RaftHost.removeThoughMember, open it with an empty store, and replace "
-                    + "this node using changeMembers.";
+            ". Otherwise, reset only this group's replica with "
+                    + "'lockstep reset NODE --group GROUP'. "
+                    + "A store of another group, or with unreadable notes, must be emptied first.";
 
     private ApplyFaults() {}
 

@@ -64,6 +64,11 @@ public final class DurableMachineState {
         this.obsolete = obsolete;
     }
 
+    /** Has the state cleared before its next use, even if the store has no notes. */
+    public void markObsolete() {
+        obsolete = true;
+    }
+
     /** Returns whether the store holds obsolete state, which must not be read. */
     boolean isObsolete() {
         return obsolete;

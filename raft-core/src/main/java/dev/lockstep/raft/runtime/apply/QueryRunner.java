@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 final class QueryRunner {
     private final GroupId group;
     private final StateMachine machine;
-    private final @Nullable DurableMachineState durable;
     private final ApplyQueue applyQueue;
     private final Applier applier;
 
@@ -41,13 +40,11 @@ final class QueryRunner {
     QueryRunner(
             GroupId group,
             StateMachine machine,
-            @Nullable DurableMachineState durable,
             ApplyQueue applyQueue,
             Clock clock,
             Applier applier) {
         this.group = group;
         this.machine = machine;
-        this.durable = durable;
         this.applyQueue = applyQueue;
         this.applier = applier;
 
@@ -121,7 +118,7 @@ final class QueryRunner {
                             "the state machine of group " + group + " has stopped"));
             return;
         }
-        if (durable != null && durable.isObsolete()) {
+        if (applier.isObsolete()) {
             read.fail(
                     new NotDone(
                             NotDone.Reason.BEHIND,

@@ -35,6 +35,12 @@ public final class CatchUpCheck {
         }
     }
 
+    /** Starts over for a replica that was reset. Called on the core loop. */
+    public void clear() {
+        started = false;
+        caughtUp = false;
+    }
+
     public boolean hasCaughtUp() {
         return caughtUp;
     }

@@ -94,6 +94,7 @@ public final class GroupLifecycle {
     private volatile boolean isStopped;
 
     private boolean abortAnnounced;
+    private boolean wasReset;
 
     /**
      * Creates the lifecycle. {@code whenClosed} runs on the core loop once the group may be
@@ -315,9 +316,42 @@ public final class GroupLifecycle {
         replicas.add(open);
         Set<Request> pending = Objects.requireNonNull(queued);
         queued = null;
-        context.cancelTimers();
+        if (!wasReset) { // sessions outlive a reset, and need their timers
+            context.cancelTimers();
+        }
         pending.forEach(waiting -> waiting.start(open));
         turn.schedule();
+    }
+
+    public boolean isOpening() {
+        return queued != null;
+    }
+
+    /** Closes the replica but not the group. Requests wait for the next replica. */
+    public void closeForReset() {
+        Replica old = replica;
+        wasReset = true;
+        queued = new LinkedHashSet<>();
+        replica = null;
+        if (old != null) {
+            try {
+                old.closeForReset();
+            } finally {
+                replicas.remove(old);
+                turn.attach(null);
+            }
+        }
+        context.view().clear();
+        context.acceptRequests();
+    }
+
+    /** Forgets the replica of {@link #closeForReset}, once its work on other threads has ended. */
+    public void forgetReplica() {
+        context.view().clear();
+        context.applyQueue().allowPauses();
+        context.applyQueue().load().reached(0);
+        listeners.forgetHalt();
+        events.reopen();
     }
 
     public void failedToOpen(Fault fault) {

@@ -76,6 +76,11 @@ public final class GroupListeners implements Iterable<RaftListener> {
         return receivers.iterator();
     }
 
+    /** Stops telling new listeners of a halt. Called on the core loop. */
+    public void forgetHalt() {
+        haltedBy = null;
+    }
+
     /** Adds a listener unless it is present. Thread-safe. */
     public void add(RaftListener listener) {
         Objects.requireNonNull(listener, "listener");

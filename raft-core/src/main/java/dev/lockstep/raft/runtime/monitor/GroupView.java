@@ -305,6 +305,23 @@ public final class GroupView {
         roleView = new RoleView(Role.HALTED, term, null, fault);
     }
 
+    /** Forgets a replica that is being reset, except for its last fault. */
+    public void clear() {
+        roleView = new RoleView(Role.FOUNDING, 0, null, null);
+        configuration = null;
+        history = null;
+        lastIndex = 0;
+        commitIndex = 0;
+        appliedIndex = 0;
+        snapshotIndex = 0;
+        runsOnWitness = false;
+        diskFull = null;
+        noLeaderCause = null;
+        failedSnapshot = null;
+        stateDifference = null;
+        comparisonWait = null;
+    }
+
     public QuotaUse sessionUse() {
         return sessionUse.get();
     }

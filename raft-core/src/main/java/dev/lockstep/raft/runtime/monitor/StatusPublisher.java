@@ -150,11 +150,11 @@ public final class StatusPublisher {
             case OUTVOTED ->
                     "a majority agrees against "
                             + nodes
-                            + ", which is told to halt. The group continues with the majority's state; reset that replica";
+                            + ", which is told to halt. The group continues with the majority's state; reset that replica with 'lockstep reset NODE --group GROUP'";
             case NEEDED_FOR_QUORUM ->
                     "a majority agrees against "
                             + nodes
-                            + ", which keeps running because the quorum needs it. Its responses can be wrong; restore the other voters, then reset that replica";
+                            + ", which keeps running because the quorum needs it. Its responses can be wrong; restore the other voters, then reset that replica with 'lockstep reset NODE --group GROUP'";
             case AGREED, RESULTS_DIFFER -> "";
         };
     }

@@ -64,6 +64,7 @@ public final class GroupOpener {
      * A request to open a group.
      *
      * @param listed the configured peers
+     * @param isReset whether the state machine has served a replica that was just deleted
      */
     record Request(
             GroupId group,
@@ -73,7 +74,13 @@ public final class GroupOpener {
             StateMachine machine,
             GroupHandle handle,
             GroupTasks snapshotLoop,
-            long seed) {
+            long seed,
+            boolean isReset) {
+        /** Returns whether only a snapshot can replace the old state. A durable one is cleared. */
+        boolean requiresSnapshot() {
+            return isReset && !asWitness() && !(machine instanceof DurableStateMachine);
+        }
+
         /** Returns whether the group was closed while it was being opened. */
         boolean isClosed() {
             return handle.lifecycle().isStopped();
@@ -233,6 +240,9 @@ public final class GroupOpener {
         try {
             DurableMachineState state =
                     new DurableStateOpener(request.group(), found, machine).open();
+            if (request.isReset()) {
+                state.markObsolete();
+            }
             request.handle()
                     .context()
                     .turn()
@@ -307,6 +317,8 @@ public final class GroupOpener {
             SnapshotMeta snapshot = recovered.snapshot();
             if (snapshot != null) {
                 replica.restore(snapshot);
+            } else if (request.requiresSnapshot()) {
+                replica.requireSnapshot();
             }
         } catch (Throwable e) {
             JvmErrors.rethrow(e);

@@ -35,9 +35,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,6 +78,8 @@ public final class HostGroups {
     private final boolean startedWithGroups;
 
     private final Map<GroupId, GroupRemoval> removing = new TreeMap<>();
+
+    private final Set<GroupHandle> resetting = ConcurrentHashMap.newKeySet();
 
     /** The total over all groups. */
     private final LongAdder pendingBytes = new LongAdder();
@@ -275,7 +280,15 @@ public final class HostGroups {
                 handle, source != FounderSource.CONFIGURED || !options.sharesMembership(), source);
         opener.add(
                 new Request(
-                        group, voters, source, nodes, machine, handle, assignment.snapshot, seed));
+                        group,
+                        voters,
+                        source,
+                        nodes,
+                        machine,
+                        handle,
+                        assignment.snapshot,
+                        seed,
+                        false));
         return handle;
     }
 
@@ -330,6 +343,53 @@ public final class HostGroups {
                         .thenRunAsync(removal::run, logLoop::execute)
                         .thenRunAsync(deadline::cancel, first.loop()::execute);
         return removal.future();
+    }
+
+    /** Replaces the replica of an open group with an empty one; see {@link ReplicaReset}. */
+    public CompletableFuture<Void> reset(
+            GroupId group, Supplier<? extends CompletionStage<?>> check) {
+        GroupHandle handle;
+        LoopPlacement.Assignment assignment;
+        long seed;
+        synchronized (this) {
+            handle = group(group);
+            if (closed || handle == null) {
+                return CompletableFuture.failedFuture(
+                        ReplicaReset.refused(group, "it is not open"));
+            }
+            if (!resetting.add(handle)) {
+                return CompletableFuture.failedFuture(
+                        ReplicaReset.refused(group, "another reset is in progress"));
+            }
+            assignment = placement.assign(group);
+            seed = random.nextLong();
+        }
+        NodeId self = store.identity().node();
+        Runnable reopen =
+                () -> {
+                    // As for a join, this host is not a founder, so it cannot bootstrap.
+                    Set<NodeId> others = new TreeSet<>(nodes);
+                    others.addAll(handle.context().coreLoop().peers().connected());
+                    others.remove(self);
+                    opener.add(
+                            new Request(
+                                    group,
+                                    List.copyOf(others),
+                                    FounderSource.CONFIGURED,
+                                    nodes,
+                                    handle.callers().validator().machine(),
+                                    handle,
+                                    assignment.snapshot,
+                                    seed,
+                                    true));
+                };
+        Runnable release =
+                () -> {
+                    resetting.remove(handle);
+                    placement.release(group, new CompletableFuture<>());
+                };
+        return new ReplicaReset(handle, assignment, receiveLoop, logLoop, writer, reopen, release)
+                .start(check);
     }
 
     /** Releases the group after a removal, successful or not. */

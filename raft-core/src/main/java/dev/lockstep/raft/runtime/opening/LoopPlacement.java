@@ -45,6 +45,12 @@ public final class LoopPlacement {
             this.apply = apply;
             this.snapshot = snapshot;
         }
+
+        /** Runs an action after the apply, query and snapshot work that is already queued. */
+        void whenIdle(Runnable action) {
+            GroupTasks queries = apply.queryThreads().tasks();
+            apply.execute(() -> queries.whenDone(() -> snapshot.whenDone(action)));
+        }
     }
 
     private static final class PendingRelease {
@@ -90,10 +96,7 @@ public final class LoopPlacement {
             assignment = Objects.requireNonNull(assignments.get(group));
             releases.add(pending);
         }
-        GroupTasks queries = assignment.apply.queryThreads().tasks();
-        Runnable finish = () -> finishRelease(group, assignment, pending);
-        assignment.apply.execute(
-                () -> queries.whenDone(() -> assignment.snapshot.whenDone(finish)));
+        assignment.whenIdle(() -> finishRelease(group, assignment, pending));
     }
 
     private void finishRelease(GroupId group, Assignment assignment, PendingRelease pending) {

@@ -185,6 +185,10 @@ public final class ProposalValidator {
         return kind == EntryKind.COMMAND ? payload : null;
     }
 
+    public StateMachine machine() {
+        return machine;
+    }
+
     public Class<? extends StateMachine> machineType() {
         return machine.getClass();
     }

@@ -190,6 +190,11 @@ public final class ApplyQueue implements Executor {
         resume();
     }
 
+    /** Undoes {@link #endPauses} for the next replica of the group. */
+    public void allowPauses() {
+        pausesEnded = false;
+    }
+
     private void resume() {
         synchronized (this) {
             if (!paused) {

@@ -123,7 +123,7 @@ final class OpeningComparison {
         context.view()
                 .comparisonWait(
                         differs
-                                ? "has a state that differs from the other replicas'; roll this host back, or reset this replica"
+                                ? "has a state that differs from the other replicas'; roll this host back, or reset this replica with 'lockstep reset NODE --group GROUP'"
                                 : "waits for its state to be compared with the other replicas'");
         pauseNanos =
                 Math.min(

@@ -500,6 +500,15 @@ public final class Replica implements GroupTurn.Owner {
                 });
     }
 
+    /**
+     * Leaves a used state machine alone until a peer's snapshot replaces its state. Called before
+     * any event.
+     */
+    public void requireSnapshot() {
+        core.requireSnapshot();
+        applier.markObsolete();
+    }
+
     /** Returns whether the state machine has been given entries that no snapshot covers. */
     public boolean hasStateToSnapshot() {
         return !core.self().isWitness() && core.snapshotIndex() < applyTracker.submittedIndex();
@@ -577,6 +586,15 @@ public final class Replica implements GroupTurn.Owner {
 
     /** Fails pending requests and detaches the replica, even if an exception occurs. */
     public void close() {
+        close(NotDone.Reason.CLOSED, "was closed");
+    }
+
+    /** Closes with an error that callers retry, because the group stays open. */
+    public void closeForReset() {
+        close(NotDone.Reason.NO_LEADER, "is being reset");
+    }
+
+    private void close(NotDone.Reason reason, String event) {
         try {
             if (core.fault() != null) { // it may have halted in this turn, and must record why
                 effects.run(driver.nowNanos());
@@ -585,10 +603,12 @@ public final class Replica implements GroupTurn.Owner {
             String cause = context.view().noLeaderCause();
             NotDone why =
                     new NotDone(
-                            NotDone.Reason.CLOSED,
+                            reason,
                             "group "
                                     + context.group()
-                                    + " was closed on this host; nothing was done"
+                                    + " "
+                                    + event
+                                    + " on this host; nothing was done"
                                     + (cause == null ? "" : ". It had no leader: " + cause));
             reads.failAll(why);
             failWaiting(why);

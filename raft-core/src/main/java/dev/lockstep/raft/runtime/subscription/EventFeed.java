@@ -279,6 +279,17 @@ public final class EventFeed {
         }
     }
 
+    /** Starts again without events after {@link #fail}, for a replica that was reset. */
+    public synchronized void reopen() {
+        buffer = null;
+        skippedIndex = 0;
+        appliedIndex = 0;
+        unreportedBytes = 0;
+        wasMember = false;
+        removal = null;
+        failure = null;
+    }
+
     private void failParked(NotDone cause) {
         if (cause.reason() == NotDone.Reason.CLOSED) { // a halted replica may have diverged
             reportProgress();

@@ -179,6 +179,13 @@ public final class GroupContext implements PendingCall.Group, OptionsSource {
         refusal = cause;
     }
 
+    /** Accepts requests again after a failed opening, unless the group is closing. */
+    public synchronized void acceptRequests() {
+        if (!closing) {
+            refusal = null;
+        }
+    }
+
     public boolean isClosing() {
         return closing;
     }

@@ -217,7 +217,8 @@ class GroupOpenerTest {
                         new Machine(),
                         handle,
                         new GroupTasks(loop::execute),
-                        1));
+                        1,
+                        false));
         loop.runAll();
     }
 

@@ -86,9 +86,8 @@ final class CutCommand {
                             + group
                             + "': its state machine has its own durable store, which would "
                             + "still reflect the dropped entries. Nothing was changed. To reset"
-                            + " only this group, start the host, call "
-                            + "RaftHost.removeThoughMember before opening the group, open it, "
-                            + "and rejoin with changeMembers (replace).");
+                            + " only this group, start the host and run "
+                            + "'lockstep reset NODE --group GROUP'.");
         }
         checkRange(group, replica, index);
         return replica;

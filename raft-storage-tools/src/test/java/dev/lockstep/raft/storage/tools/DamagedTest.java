@@ -296,7 +296,7 @@ class DamagedTest {
                         "cut", at("n1"), "--into", at("new"), "--group", group, "--after", "8",
                         "--yes");
         assertThat(refused.exit()).isEqualTo(StorageCommand.REFUSED);
-        assertThat(refused.err()).contains("its own durable store").contains("removeThoughMember");
+        assertThat(refused.err()).contains("its own durable store").contains("lockstep reset");
 
         damage("ENTRY 2:9");
         Result cut = cutAtDamage();

@@ -105,7 +105,7 @@ public record DataLoss(Fault.Code code, String what, boolean unreadable) {
                             + "like a new host: add its node with a membership change, or "
                             + "replace it if the group still lists it. It cannot bootstrap the "
                             + "group; a new group needs a name that was never used on this "
-                            + "host.");
+                            + "host. If the host restarted during 'lockstep reset', run that again.");
         }
         if (isOfAnyGroup()) {
             return new Fault(

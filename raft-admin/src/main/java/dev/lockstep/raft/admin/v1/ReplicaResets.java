@@ -1,0 +1,243 @@
+package dev.lockstep.raft.admin.v1;
+
+import dev.lockstep.raft.admin.api.GroupDetail;
+import dev.lockstep.raft.admin.api.GroupInfo;
+import dev.lockstep.raft.admin.api.Members;
+import dev.lockstep.raft.admin.api.ResetRequest;
+import dev.lockstep.raft.admin.cluster.ClusterSurvey;
+import dev.lockstep.raft.admin.cluster.PeerClient;
+import dev.lockstep.raft.admin.local.Descriptions;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.node.GroupStatus;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.RaftHost;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Resets this node's replicas, if a healthy quorum of other voters holds the leader's log.
+ *
+ * <p>A node marks its own reset before it asks the others, and a marked node does not count. Two
+ * concurrent resets therefore cannot each rely on the other's replica.
+ */
+final class ReplicaResets {
+    /** The parameter with which a peer asks about a group in order to reset its own replica. */
+    static final String PARAMETER = "reset";
+
+    /** The checks that a lagging voter gets within a proposal timeout, at doubling intervals. */
+    private static final int ROUNDS = 8;
+
+    private final RaftHost host;
+    private final ClusterSurvey survey;
+    private final String self;
+    private final Set<String> inProgress = ConcurrentHashMap.newKeySet();
+
+    ReplicaResets(RaftHost host, ClusterSurvey survey) {
+        this.host = host;
+        this.survey = survey;
+        this.self = host.identity().node().toString();
+    }
+
+    /** Refuses a peer that would rely on a replica that is being reset. */
+    void requireNone(@Nullable String group) {
+        if (group != null && inProgress.contains(group)) {
+            throw refused("another reset is in progress");
+        }
+    }
+
+    CompletableFuture<GroupInfo> reset(ResetRequest request) {
+        String name = GroupQueries.groupName(host, request.group());
+        RaftGroup group = host.group(name);
+        if (group == null) {
+            throw refused("group " + name + " is not open there");
+        }
+        requireRepairable(group.status(), request);
+        if (!inProgress.add(name)) {
+            throw refused("another reset is in progress");
+        }
+        // The first check avoids isolating a replica that the quorum needs.
+        return survey.locate(name, true)
+                .thenCompose(
+                        leaders -> {
+                            if (leaders.isEmpty()) {
+                                throw refused(
+                                        "no leader responds, so its peers may have no quorum; run 'lockstep status'");
+                            }
+                            String leader = leaders.get(0);
+                            if (leader.equals(self)) {
+                                throw refused("it leads; run 'lockstep transfer' first");
+                            }
+                            return check(group, leader)
+                                    .thenCompose(
+                                            passed -> host.reset(name, () -> check(group, leader)));
+                        })
+                .whenComplete((done, failure) -> inProgress.remove(name))
+                .thenApply(done -> Descriptions.group(name, group.status()));
+    }
+
+    private void requireRepairable(GroupStatus status, ResetRequest request) {
+        Fault fault = status.diskFull() == null ? status.fault() : status.diskFull();
+        if (fault == null) {
+            return;
+        }
+        switch (fault.code()) {
+            case DISK_FULL, STORAGE_FAILED, JVM_ERROR, LOG_REVERTED, WRONG_PEER, WRONG_DIRECTORY ->
+                    throw refused("a reset does not repair " + fault);
+            case FOUNDING_MISMATCH -> {
+                if (!request.discardHistory()) {
+                    throw refused(
+                            "it belongs to another history of the group, and may hold writes that its peers lack; use --discard-history to delete them");
+                }
+            }
+            default -> {}
+        }
+    }
+
+    private CompletableFuture<Void> check(RaftGroup group, String leader) {
+        return ask(leader, group)
+                .exceptionally(
+                        failure -> {
+                            throw refused(
+                                    "the leader "
+                                            + leader
+                                            + " cannot be asked: "
+                                            + PeerClient.describe(failure));
+                        })
+                .thenCompose(
+                        detail -> {
+                            GroupInfo status = detail.status();
+                            Members members = status.members();
+                            if (!status.role().equals("LEADER")
+                                    || members == null
+                                    || !members.committed()
+                                    || !members.outgoing().isEmpty()) {
+                                throw refused("the leader or the members are changing; try again");
+                            }
+                            if (!members.voters().contains(self)
+                                    && !members.learners().contains(self)) {
+                                throw refused("it is not a member; see 'lockstep members list'");
+                            }
+                            return awaitQuorum(group, status, members.voters(), ROUNDS);
+                        });
+    }
+
+    /** Waits until enough other voters have synced the log that the leader had at the start. */
+    private CompletableFuture<Void> awaitQuorum(
+            RaftGroup group, GroupInfo start, List<String> voters, int roundsLeft) {
+        Map<String, GroupDetail> healthy = new ConcurrentHashMap<>();
+        Map<String, String> problems = new ConcurrentSkipListMap<>();
+        CompletableFuture<?>[] calls =
+                voters.stream()
+                        .filter(voter -> !voter.equals(self))
+                        .map(
+                                voter ->
+                                        ask(voter, group)
+                                                .handle(
+                                                        (detail, failure) -> {
+                                                            String problem =
+                                                                    failure == null
+                                                                            ? problem(
+                                                                                    detail.status(),
+                                                                                    start)
+                                                                            : "cannot be asked, or is being reset ("
+                                                                                    + PeerClient
+                                                                                            .describe(
+                                                                                                    failure)
+                                                                                    + ")";
+                                                            return problem == null
+                                                                    ? healthy.put(voter, detail)
+                                                                    : problems.put(
+                                                                            voter,
+                                                                            voter + " " + problem);
+                                                        }))
+                        .toArray(CompletableFuture<?>[]::new);
+        int quorum = voters.size() / 2 + 1;
+        return CompletableFuture.allOf(calls)
+                .thenCompose(
+                        asked -> {
+                            GroupDetail leader = healthy.get(start.node());
+                            if (leader == null || healthy.size() < quorum) {
+                                throw refused(
+                                        "a quorum needs "
+                                                + quorum
+                                                + " healthy voters without it, including the leader, and has "
+                                                + healthy.size()
+                                                + (problems.isEmpty()
+                                                        ? "; add a voter, or wait for one that is joining"
+                                                        : ": "
+                                                                + String.join(
+                                                                        ", ", problems.values())));
+                            }
+                            long copies =
+                                    healthy.values().stream()
+                                            .filter(
+                                                    voter ->
+                                                            holds(
+                                                                    voter.status(),
+                                                                    leader,
+                                                                    start.lastIndex()))
+                                            .count();
+                            if (copies >= quorum) {
+                                return CompletableFuture.completedFuture(null);
+                            }
+                            if (roundsLeft == 0) {
+                                throw refused(
+                                        "the other voters lag, so no quorum of them holds every write; try again when they have caught up");
+                            }
+                            long pauseNanos = group.callTimeout().toNanos() >> roundsLeft;
+                            return new CompletableFuture<Boolean>()
+                                    .completeOnTimeout(true, pauseNanos, TimeUnit.NANOSECONDS)
+                                    .thenCompose(
+                                            paused ->
+                                                    awaitQuorum(
+                                                            group, start, voters, roundsLeft - 1));
+                        });
+    }
+
+    private static @Nullable String problem(GroupInfo voter, GroupInfo leader) {
+        if (voter.fault() != null) {
+            return "reports " + voter.fault().code();
+        }
+        if (voter.term() != leader.term() || !leader.node().equals(voter.leader())) {
+            return "does not follow " + leader.node();
+        }
+        Members own = voter.members();
+        Members expected = leader.members();
+        return own == null || expected == null || own.index() > expected.index()
+                ? "knows other members than the leader did"
+                : null;
+    }
+
+    private static boolean holds(GroupInfo voter, GroupDetail leader, long index) {
+        if (voter.node().equals(leader.status().node())) {
+            return voter.commit() >= index;
+        }
+        return voter.lastIndex() >= index
+                && leader.peers().stream()
+                        .anyMatch(
+                                peer ->
+                                        peer.node().equals(voter.node())
+                                                && peer.voter()
+                                                && peer.reachable()
+                                                && peer.match() >= index);
+    }
+
+    private CompletableFuture<GroupDetail> ask(String node, RaftGroup group) {
+        return survey.ask(
+                node,
+                GroupQueries.DETAIL_PATH,
+                "&name=" + group.id().name() + "&" + PARAMETER + "=true",
+                GroupDetail.class);
+    }
+
+    private ApiException refused(String cause) {
+        return ApiException.notDone(
+                409, "REFUSED", "the replica on " + self + " was not reset: " + cause, null);
+    }
+}

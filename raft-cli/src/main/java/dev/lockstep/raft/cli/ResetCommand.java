@@ -1,0 +1,161 @@
+package dev.lockstep.raft.cli;
+
+import dev.lockstep.raft.admin.api.GroupInfo;
+import dev.lockstep.raft.admin.api.Members;
+import dev.lockstep.raft.admin.api.ResetRequest;
+import dev.lockstep.raft.admin.api.TransferRequest;
+import dev.lockstep.raft.admin.api.TransferResult;
+import dev.lockstep.raft.cli.console.CommandException;
+import dev.lockstep.raft.cli.console.Exit;
+import dev.lockstep.raft.cli.console.Output;
+import dev.lockstep.raft.cli.remote.Cluster;
+import dev.lockstep.raft.cli.remote.Connection;
+import dev.lockstep.raft.cli.remote.Deadline;
+import dev.lockstep.raft.cli.remote.GroupView;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NodeId;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The {@code reset} command. The node does the work, so it continues if the command is killed. */
+@Command(
+        name = "reset",
+        description = {
+            "Deletes one replica of one group, and rebuilds it from its peers.",
+            "Needs a healthy quorum without that replica. Safe to rerun."
+        })
+final class ResetCommand implements Runnable {
+    @Parameters(paramLabel = "NODE", description = "The replica's node, which keeps running.")
+    @Nullable NodeId target;
+
+    @Option(
+            names = {"-g", "--group"},
+            paramLabel = "GROUP",
+            description = "Default: the node's only group.")
+    @Nullable GroupId named;
+
+    @Option(names = "--no-wait", description = "Do not wait for the replica to catch up.")
+    boolean noWait;
+
+    @Option(
+            names = "--discard-history",
+            description = "After FOUNDING_MISMATCH: delete writes that the peers lack.")
+    boolean discardHistory;
+
+    private final Connection connection;
+    private final Output output;
+
+    ResetCommand(Connection connection, Output output) {
+        this.connection = connection;
+        this.output = output;
+    }
+
+    @Override
+    public void run() {
+        Cluster cluster = connection.open();
+        String node = Cluster.node(cluster.status(), Objects.requireNonNull(target).value()).node();
+        String group = named == null ? onlyGroup(cluster, node) : named.name();
+        cluster.retrying(() -> requireOtherLeader(cluster, node, group));
+        GroupInfo replica =
+                cluster.post(
+                        node,
+                        ResetRequest.PATH,
+                        new ResetRequest(group, discardHistory),
+                        GroupInfo.class);
+        output.text(group + ": " + node + " was reset, and is fetching the state from its peers");
+        if (!noWait) {
+            replica = awaitRebuilt(cluster, node, group);
+            output.text(
+                    group
+                            + ": "
+                            + node
+                            + " has caught up and is a "
+                            + GroupView.role(Objects.requireNonNull(replica.members()), node)
+                            + " again");
+        }
+        output.json(replica);
+    }
+
+    private static String onlyGroup(Cluster cluster, String node) {
+        List<GroupInfo> replicas = cluster.replicas(node, "");
+        if (replicas.size() != 1) {
+            throw new CommandException(
+                    Exit.USAGE, node + " has " + replicas.size() + " groups; use --group");
+        }
+        return replicas.get(0).group();
+    }
+
+    /** Moves the leadership off the node, and waits until the group has settled. */
+    private static GroupView requireOtherLeader(Cluster cluster, String node, String group) {
+        GroupView view = cluster.group(group);
+        if (view.leader().equals(node)) {
+            List<String> voters = view.members().voters();
+            if (2 * voters.stream().filter(voter -> !voter.equals(node) && view.isUp(voter)).count()
+                    <= voters.size()) {
+                throw new CommandException(
+                        Exit.REFUSED,
+                        "the replica on "
+                                + node
+                                + " was not reset: there is no quorum without it; first start or add other voters");
+            }
+            cluster.post(
+                    node, "/v1/transfer", new TransferRequest(group, null), TransferResult.class);
+        } else if (view.isSettled()) {
+            return view;
+        }
+        throw new CommandException(
+                Exit.REFUSED,
+                "the leader or the members keep changing; try again after 'lockstep drain "
+                        + node
+                        + "'",
+                true);
+    }
+
+    private static GroupInfo awaitRebuilt(Cluster cluster, String node, String group) {
+        Deadline deadline = cluster.deadline();
+        String state;
+        do {
+            GroupInfo replica;
+            try {
+                replica = cluster.replica(node, group).orElse(null);
+            } catch (CommandException e) {
+                state = CommandException.describe(e);
+                break;
+            }
+            if (replica == null || replica.role().equals("HALTED")) {
+                state =
+                        replica == null || replica.fault() == null
+                                ? "the group is closed"
+                                : replica.fault().message();
+                break;
+            }
+            if (isRebuilt(replica)) {
+                return replica;
+            }
+            state = "it continues by itself, and has applied " + replica.applied() + " entries";
+        } while (deadline.pause());
+        throw new CommandException(
+                Exit.UNKNOWN,
+                node
+                        + " was reset but has not caught up ("
+                        + state
+                        + "); see 'lockstep status', and rerun the command if the node restarts with AMNESIA");
+    }
+
+    /** The replica reports a fault while its configuration names the old incarnation. */
+    private static boolean isRebuilt(GroupInfo replica) {
+        Members members = replica.members();
+        String node = replica.node();
+        return replica.fault() == null
+                && members != null
+                && members.committed()
+                && members.outgoing().isEmpty()
+                && replica.applied() >= members.index()
+                && !members.joining().contains(node)
+                && (members.voters().contains(node) || members.learners().contains(node));
+    }
+}
