@@ -121,6 +121,19 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'lockstep_timers_overdue_seconds{node="n1"}', values: 0x16 30+60x3}
+      - {series: 'lockstep_timers_overdue_seconds{node="n2"}', values: 0x9 30+60x10}
+    alert_rule_test:
+      - alertname: LockstepTimersOverdue
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n2}
+            exp_annotations:
+              summary: Timers are overdue in a group that n2 leads
+              description: Run lockstep doctor for the group and the cause.
+
+  - interval: 1m
+    input_series:
       - {series: 'lockstep_findings{node="n1", check="sync", severity="warning"}', values: 0x8 1x10 0}
       - {series: 'lockstep_findings{node="n2", check="sync", severity="warning"}', values: 1x20}
     alert_rule_test:

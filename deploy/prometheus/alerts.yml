@@ -120,6 +120,14 @@ groups:
           summary: Replicated state on {{ $labels.node }} uses more than 80% of a quota
           description: Run lockstep status to find the group. Delete data, or raise the heap of all members.
 
+      - alert: LockstepTimersOverdue
+        expr: lockstep_timers_overdue_seconds > 15
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Timers are overdue in a group that {{ $labels.node }} leads
+          description: Run lockstep doctor for the group and the cause.
+
       - alert: LockstepSnapshotFailed
         expr: increase(lockstep_snapshots_total{event="failed"}[15m]) > 0
         labels: {severity: warning}
@@ -172,7 +180,7 @@ groups:
           description: Run lockstep doctor for the finding and its remedy.
 
       - alert: LockstepWarningFinding
-        expr: lockstep_findings{severity="warning", check!~"sync|disk|quota|certificates|backup"} > 0
+        expr: lockstep_findings{severity="warning", check!~"sync|disk|quota|certificates|backup|timers"} > 0
         for: 30m # longer than a rolling upgrade
         labels: {severity: warning}
         annotations:

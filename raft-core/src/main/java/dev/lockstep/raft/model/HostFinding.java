@@ -38,7 +38,8 @@ public record HostFinding(
                     "faults",
                     "ready",
                     "quota",
-                    "zones");
+                    "zones",
+                    "timers");
 
     /** The codes of faults: those of {@link Fault.Code}, and the others of {@link RecentError}. */
     public static final List<String> CODES = Remedies.codes();

@@ -17,6 +17,7 @@ import dev.lockstep.raft.spi.ResourceUse;
 import dev.lockstep.raft.spi.Transport;
 import dev.lockstep.raft.spi.Workers;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -133,6 +134,15 @@ public abstract class HostOperations {
      */
     public List<HostFinding> findings() {
         return runtime.findings().collect();
+    }
+
+    /**
+     * Returns the longest time for which a scheduled command has been due in a group that this host
+     * leads, or zero. Only time under the current leader counts. A state machine that throws when
+     * asked for that command counts as having one due. Does not block, but visits every group.
+     */
+    public Duration timersOverdue() {
+        return runtime.findings().timersOverdue();
     }
 
     /**

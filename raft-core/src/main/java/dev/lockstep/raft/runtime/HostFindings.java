@@ -15,6 +15,7 @@ import dev.lockstep.raft.runtime.health.Phrases;
 import dev.lockstep.raft.runtime.health.ReadinessCheck;
 import dev.lockstep.raft.runtime.health.Refusals;
 import dev.lockstep.raft.runtime.health.ResourceChecks;
+import dev.lockstep.raft.runtime.health.TimerCheck;
 import dev.lockstep.raft.runtime.health.VolumeCheck;
 import dev.lockstep.raft.runtime.health.ZoneCheck;
 import dev.lockstep.raft.runtime.monitor.GroupView;
@@ -101,6 +102,16 @@ public final class HostFindings {
         return volumes.volumes();
     }
 
+    /** Returns the longest time for which a timer of a group that this host leads has been due. */
+    public Duration timersOverdue() {
+        long millis = 0;
+        for (GroupHandle group : inspector.groups()) {
+            long logMillis = group.view().logTimeMillis(clock);
+            millis = Math.max(millis, group.view().timers().overdueMillis(logMillis));
+        }
+        return Duration.ofMillis(millis);
+    }
+
     /** Returns at least one finding for each check, the worst first. */
     public List<HostFinding> collect() {
         List<HostFinding> all = new ArrayList<>();
@@ -180,6 +191,7 @@ public final class HostFindings {
         all.addAll(witnesses.findings(members, inspector.connectedPeers()));
         all.addAll(ZoneCheck.run(members, inspector.connectedPeers(), capabilities::zone));
         all.addAll(ResourceChecks.quotas(quotas));
+        all.add(TimerCheck.run(views, clock));
     }
 
     private void checkHost(List<HostFinding> all) {

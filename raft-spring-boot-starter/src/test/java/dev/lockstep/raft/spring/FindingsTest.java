@@ -17,6 +17,7 @@ import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.runtime.health.ResourceChecks;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.PortCertificates;
+import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.ByteArrayInputStream;
@@ -137,6 +138,7 @@ class FindingsTest {
                                         "lockstep_faults_active.code=\"" + code + "\"\\S+ [1-9]");
                     }
                     assertThat(metrics)
+                            .containsPattern("lockstep_timers_overdue_seconds\\S+n1\\S+ [1-9]")
                             .containsPattern("lockstep_disk_free_bytes\\S+n1\\S+log\\S+ 1024.0")
                             .containsPattern("lockstep_certificate_left_seconds\\S+n1\\S+ -");
                     for (String command : List.of("status", "doctor")) {
@@ -168,6 +170,16 @@ class FindingsTest {
     private void plantFaults(List<Expected> all) {
         RaftHost n1 = cluster.hosts.get("n1");
         List<NodeId> alone = List.of(NodeId.of("n1"));
+        n1.open(
+                "late",
+                alone,
+                new Stateless() {
+                    @Override
+                    public ScheduledCommand<Payload> nextScheduledPayload() {
+                        throw new IllegalStateException("planted");
+                    }
+                });
+        all.add(new Expected("timers", "WARNING", "timers are overdue in group late"));
         for (Fault.Code code : Fault.Code.values()) {
             n1.open(ObservedCluster.FAULTY + code, alone, new Stateless());
             String severity = code == Fault.Code.FOUNDING_WAITS ? "WARNING" : "CRITICAL";

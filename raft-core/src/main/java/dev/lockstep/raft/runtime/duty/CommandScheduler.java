@@ -7,13 +7,11 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.apply.ScheduleReader;
-import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.request.Completion;
 import dev.lockstep.raft.runtime.turn.GroupContext;
 import dev.lockstep.raft.spi.ScheduledCommand;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Proposes the commands that a state machine schedules, one at a time, during one term as leader.
@@ -22,7 +20,6 @@ import org.slf4j.Logger;
  * schedule again behind the committed entries, and proposes what is still due.
  */
 final class CommandScheduler implements Duty {
-    private static final Logger LOG = Loggers.of(CommandScheduler.class);
 
     /** The pause before a command is repeated. Lets subscribers keep up with large batches. */
     private static final long MIN_PAUSE_NANOS = 5_000_000;
@@ -40,6 +37,7 @@ final class CommandScheduler implements Duty {
     private final GroupContext context;
     private final Applier applier;
     private final long term;
+    private final TimerReporter reporter;
 
     private @Nullable ScheduledCommand<Payload> next;
 
@@ -66,15 +64,12 @@ final class CommandScheduler implements Duty {
     private int failures;
     private long repeatNanos;
 
-    private boolean reportedFailure;
-    private boolean reportedRefusal;
-    private boolean reportedStuck;
-
     CommandScheduler(Leadership leader, Applier applier, long term) {
         this.leader = leader;
         this.context = leader.context();
         this.applier = applier;
         this.term = term;
+        this.reporter = new TimerReporter(context);
         applier.followSchedule(
                 new ScheduleReader(
                         term, context.clock(), reading -> leader.post(() -> onReading(reading))));
@@ -83,6 +78,7 @@ final class CommandScheduler implements Duty {
     @Override
     public void stop() {
         applier.followSchedule(null);
+        reporter.stop();
     }
 
     @Override
@@ -142,23 +138,28 @@ final class CommandScheduler implements Duty {
             // The cause may pass, as a lack of memory does, while no entry changes the state.
             refreshNanos =
                     Math.min(refreshNanos, context.clock().nanoTime() + MAX_STUCK_PAUSE_NANOS);
-            reportFailure(reading.failure());
+            reporter.readingFailed(reading.failure());
+        } else {
+            reporter.scheduled(next);
         }
     }
 
     private void propose(ScheduledCommand<Payload> command) {
         if (!command.equals(attempted)) {
+            if (runs > 0) {
+                reporter.progressed(command);
+            }
             runs = 0;
             failures = 0;
         } else if (runs >= NORMAL_RUNS) {
-            reportStuck(command);
+            reporter.stuck(command, runs);
         }
         attempted = command;
         busy = true;
         Attempt attempt = new Attempt(command.dueMillis());
         NotDone refusal = leader.proposeCommand(command.command(), attempt);
         if (refusal != null) {
-            reportRefusal(refusal);
+            reporter.refused(refusal);
             attempt.notDone(refusal);
         }
     }
@@ -227,52 +228,6 @@ final class CommandScheduler implements Duty {
                             outcome.run();
                         }
                     });
-        }
-    }
-
-    // ---- reports, each once per term ----
-
-    private void reportFailure(Throwable failure) {
-        if (!reportedFailure) {
-            reportedFailure = true;
-            context.log()
-                    .error(
-                            LOG,
-                            "{}: the state machine threw when asked for its next scheduled command."
-                                    + " No timer runs while it throws; other commands are not"
-                                    + " affected. Fix nextScheduledCommand or nextScheduledPayload",
-                            context.group(),
-                            failure);
-        }
-    }
-
-    private void reportRefusal(NotDone refusal) {
-        if (!reportedRefusal) {
-            reportedRefusal = true;
-            context.log()
-                    .warn(
-                            LOG,
-                            "{}: a scheduled command was refused. It is retried, and later timers"
-                                    + " wait for it. Cause: {}",
-                            context.group(),
-                            refusal.getMessage());
-        }
-    }
-
-    private void reportStuck(ScheduledCommand<Payload> command) {
-        if (!reportedStuck) {
-            reportedStuck = true;
-            context.log()
-                    .warn(
-                            LOG,
-                            "{}: the command scheduled for log time {} has run {} times and is still"
-                                    + " due. It is now repeated slowly, and later timers wait for it."
-                                    + " Make it remove or move its deadline, also when its timestamp"
-                                    + " equals the deadline. If it works in batches, use"
-                                    + " ScheduledCommand.withBacklog",
-                            context.group(),
-                            command.dueMillis(),
-                            runs);
         }
     }
 }

@@ -49,6 +49,7 @@ public final class GroupView {
     private volatile @Nullable LogClock logClock;
     private volatile @Nullable FailedSnapshot failedSnapshot;
     private volatile @Nullable String stateDifference;
+    private volatile TimerStatus timers = TimerStatus.NONE;
 
     private volatile @Nullable String comparisonWait;
 
@@ -256,6 +257,14 @@ public final class GroupView {
 
     public void logClock(LogClock clock) {
         logClock = clock;
+    }
+
+    public TimerStatus timers() {
+        return timers;
+    }
+
+    public void timers(TimerStatus status) {
+        timers = status;
     }
 
     /** Returns the current log time, or the wall clock until the replica is open. */

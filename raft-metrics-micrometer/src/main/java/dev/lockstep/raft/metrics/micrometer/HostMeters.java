@@ -87,6 +87,10 @@ final class HostMeters {
                 "lockstep.log.unsynced.seconds",
                 "Age of the oldest write that is not yet durable",
                 () -> host.status().oldestUnsynced().toNanos() / 1e9);
+        registered.gauge(
+                "lockstep.timers.overdue.seconds",
+                "Longest time for which a timer has been due in a group that this host leads",
+                () -> host.timersOverdue().toMillis() / 1e3);
         of(
                 host,
                 "lockstep.disk.writable",
