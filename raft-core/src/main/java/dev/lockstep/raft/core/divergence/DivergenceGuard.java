@@ -91,7 +91,9 @@ public final class DivergenceGuard {
                             Fault.Code.STATE_DIVERGED,
                             evidence
                                     + "The logs are the same but the states differ: the state "
-                                    + "machine is not deterministic, or memory was corrupted. "
+                                    + "machine is not deterministic, this host runs a release "
+                                    + "that changes a command's effect (roll it back first), "
+                                    + "or memory was corrupted. "
                                     + "This replica has stopped because its results may be "
                                     + "wrong. Its log is intact, but a recent snapshot may "
                                     + "contain the difference and would be restored on "

@@ -43,7 +43,7 @@ public interface HoldBack {
                 "the command is held back, because "
                         + reason
                         + "; nothing was done. Propose it again once every member runs a release"
-                        + " that supports it. A member that is down counts until it is upgraded or"
-                        + " removed");
+                        + " that supports it. A member that is down can hold it back until it is"
+                        + " upgraded or removed");
     }
 }
