@@ -80,12 +80,15 @@ final class CodeHash {
                 || value instanceof Pattern) {
             return value.toString();
         }
+        if (value instanceof Map.Entry<?, ?> entry) {
+            return describe(entry.getKey(), depth) + "=" + describe(entry.getValue(), depth);
+        }
         Object[] elements =
                 value instanceof Object[] array
                         ? array
                         : value instanceof Collection<?> all
                                 ? all.toArray()
-                                : value instanceof Map<?, ?> map ? map.keySet().toArray() : null;
+                                : value instanceof Map<?, ?> map ? map.entrySet().toArray() : null;
         if (elements != null) {
             return Stream.of(elements)
                     .map(each -> describe(each, depth + 1))

@@ -36,6 +36,20 @@ class CodeHashTest {
     }
 
     @Test
+    void coversTheValuesOfACapturedMap() {
+        Function<Map<String, Integer>, Long> hash =
+                limits ->
+                        hashOf(
+                                text ->
+                                        text.length() < limits.get("length")
+                                                ? new Unit(text)
+                                                : null);
+        assertThat(hash.apply(Map.of("length", 3)))
+                .isEqualTo(hash.apply(Map.of("length", 3)))
+                .isNotEqualTo(hash.apply(Map.of("length", 4)));
+    }
+
+    @Test
     void coversParsersAndTheirCapturedValues() {
         assertThat(hashOf(oneOf(Set.of("g", "kg"))))
                 .isEqualTo(hashOf(oneOf(new TreeSet<>(Set.of("kg", "g")))))

@@ -183,6 +183,21 @@ class TrialDecodingTest {
     }
 
     @Test
+    void memberThatWasUpgradedMeanwhileDoesNotAnswerForItsOldRelease() {
+        open(NEW, OLD, OLD);
+        lead("n1");
+        cluster.isolate("n3");
+        cluster.kill("n2");
+        var call = on("n1").propose(ship("1 lb"));
+        cluster.pass(Duration.ofMillis(200));
+        cluster.start("n2");
+        openOn("n2", NEW);
+        cluster.pass(Duration.ofMillis(400));
+        cluster.heal();
+        assertHeldBack(call);
+    }
+
+    @Test
     void hostAsksBeforeItsPeersKnowItsRelease() {
         open(OLD, OLD, OLD);
         lead("n2");

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.opening;
 
+import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NotDone;
@@ -106,8 +107,18 @@ final class ReplicaReset {
         if (context.isClosing() || lifecycle.isStopped() || lifecycle.isOpening()) {
             return refused(context.group(), "it is being opened or closed");
         }
-        return replica != null && replica.leads()
-                ? refused(context.group(), "this replica leads; transfer the leadership first")
+        if (replica != null && replica.leads()) {
+            return refused(context.group(), "this replica leads; transfer the leadership first");
+        }
+        Configuration members = context.view().configuration();
+        return replica != null
+                        && members != null
+                        && members.membership().replicas().stream()
+                                .allMatch(
+                                        each ->
+                                                each.isWitness()
+                                                        || each.equals(replica.core().self()))
+                ? refused(context.group(), "no other member has a copy of its state")
                 : null;
     }
 

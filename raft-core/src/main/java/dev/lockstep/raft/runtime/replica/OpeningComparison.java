@@ -48,8 +48,10 @@ final class OpeningComparison {
     private boolean isOver;
     private boolean differs;
     private long pauseNanos;
-    private long respondedNanos;
-    private long patientSinceNanos;
+
+    // Sums of the intervals between polls, so that a pause of this process does not count.
+    private long silentNanos;
+    private long pendingNanos;
 
     /** When to ask for another comparison, and how often that has been done. */
     private long retryNanos;
@@ -87,8 +89,6 @@ final class OpeningComparison {
 
     private void start() {
         long now = driver.nowNanos();
-        respondedNanos = now;
-        patientSinceNanos = now;
         retryNanos = now + backoffNanos(now);
         poll();
     }
@@ -99,13 +99,14 @@ final class OpeningComparison {
         if (isOver || context.isClosing() || driver.isStopped()) {
             return;
         }
+        pendingNanos += pauseNanos;
         if (differs || (hashing != null && hashing.isRunning())) {
-            patientSinceNanos = now;
+            pendingNanos = 0;
             retryNanos = Math.max(retryNanos, now + timeoutNanos());
         }
         ReplicaId leader = driver.announced().leader();
-        respondedNanos = leader == null ? now : respondedNanos;
-        if (now - patientSinceNanos > PENDING_TIMEOUTS * timeoutNanos()) {
+        silentNanos = leader == null || differs ? 0 : silentNanos + pauseNanos;
+        if (pendingNanos > PENDING_TIMEOUTS * timeoutNanos()) {
             context.log()
                     .warn(
                             LOG,
@@ -115,7 +116,7 @@ final class OpeningComparison {
             end();
             return;
         }
-        if (now - respondedNanos > SILENT_TIMEOUTS * timeoutNanos()
+        if (silentNanos > SILENT_TIMEOUTS * timeoutNanos()
                 || (hashing != null && hashing.hasFailed())) {
             end();
             return;
@@ -169,7 +170,7 @@ final class OpeningComparison {
     }
 
     private void onStanding(Standing standing) {
-        respondedNanos = driver.nowNanos();
+        silentNanos = 0;
         differs |= standing == Standing.DIFFERS;
         if (standing == Standing.CLEARED) {
             end();

@@ -357,6 +357,28 @@ class DivergenceSimulationTest {
         pass(30_000);
     }
 
+    @ParameterizedTest
+    @CsvSource({"2, 0", "3, 20"})
+    void pauseDoesNotEndTheWaitForAComparison(int nodes, long lagMinutes) {
+        start(nodes);
+        String first = follower();
+        machines.forEach(
+                (node, machine) ->
+                        machine.nextPause =
+                                Duration.ofMinutes(node.equals(first) ? 0 : lagMinutes));
+        CompletableFuture<Payload> unused = group.onLeader().propose(ONE);
+        pass(100);
+        step = 2;
+        restart(first);
+        cluster.skip(Duration.ofMinutes(2));
+
+        assertThat(cluster.host(first).health().notReady())
+                .singleElement()
+                .asString()
+                .contains("the other replicas'");
+        cluster.skip(Duration.ofMinutes(lagMinutes));
+    }
+
     @Test
     void closingEndsTheWaitForAComparison() {
         start(2);

@@ -140,6 +140,35 @@ class ReplicaResetTest {
     }
 
     @Test
+    void leaderIsNotReset() {
+        try (RaftCluster cluster = RaftCluster.simulated(1, 1)) {
+            var group = cluster.open("g", Counter::new);
+            group.onLeader().propose(ONE).join();
+            assertThatThrownBy(reset(cluster, "n1")::join).hasMessageContaining("leads");
+            assertRebuilt(cluster, group.on("n1"), 1);
+        }
+    }
+
+    @Test
+    void onlyCopyIsNotResetAfterAHalt() {
+        try (RaftCluster cluster = RaftCluster.simulated(1, 1)) {
+            var group =
+                    cluster.open(
+                            "g",
+                            () ->
+                                    new Counter() {
+                                        @Override
+                                        public Payload apply(Command command) {
+                                            throw new IllegalStateException("a bug");
+                                        }
+                                    });
+            var unused = group.onLeader().propose(ONE);
+            cluster.pass(Duration.ofSeconds(1));
+            assertThatThrownBy(reset(cluster, "n1")::join).hasMessageContaining("no other member");
+        }
+    }
+
+    @Test
     void closingTheGroupEndsTheReset() {
         try (RaftCluster cluster = RaftCluster.simulated(3, 1)) {
             var group = cluster.open("g", Counter::new);
