@@ -115,7 +115,8 @@ public final class MembershipNotifier {
                         + ", but this directory belongs to "
                         + env.self()
                         + ". It lacks that member's votes and entries, so this replica has no "
-                        + "vote and counts towards no quorum. If the member's directory still "
+                        + "vote and counts towards no quorum. While 'lockstep reset' runs, this is "
+                        + "expected and ends by itself. If the member's directory still "
                         + "exists, restart with it. Otherwise replace the node through a "
                         + "membership change, which needs a majority of the other members; it "
                         + "becomes a voter again once it has caught up. If a majority is lost, use "
