@@ -74,7 +74,7 @@ final class WitnessCommand implements Callable<Integer> {
      *
      * @return the JVM error that stopped the host, which only a restart clears, or null
      */
-    private static @Nullable Fault run(RaftHost.Builder builder) throws IOException {
+    static @Nullable Fault run(RaftHost.Builder builder) throws IOException {
         BlockingQueue<Fault> failures = new ArrayBlockingQueue<>(1);
         builder.listener(
                 new RaftListener() {

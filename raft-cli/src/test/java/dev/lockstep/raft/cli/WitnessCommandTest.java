@@ -7,9 +7,16 @@ import static org.awaitility.Awaitility.await;
 import dev.lockstep.raft.admin.AdminServer;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateMachine;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -19,6 +26,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -105,6 +113,51 @@ class WitnessCommandTest {
         Run.of(Map.of(), "witness").fails(2, "the required key 'cluster' is not set");
         assertThatThrownBy(config("w")::hostBuilder).hasMessageContaining("'lockstep witness'");
         assertThat(directory).isEmptyDirectory();
+    }
+
+    @Test
+    void haltedGroupDoesNotEndTheProcessButAJvmErrorDoes() throws Exception {
+        Map<String, String> alone = new HashMap<>(settings("w", "w"));
+        alone.put("LOCKSTEP_PEERS", addresses.get("w"));
+        alone.remove("LOCKSTEP_WITNESSES");
+        CompletableFuture<RaftHost> started = new CompletableFuture<>();
+        RaftHost.Builder builder =
+                HostConfig.loader()
+                        .environment(alone)
+                        .load()
+                        .hostBuilder()
+                        .extension(started::complete);
+        Future<Fault> exit = witnesses.submit(() -> WitnessCommand.run(builder));
+        RaftHost host = started.get(1, TimeUnit.MINUTES);
+
+        RaftGroup withoutData = host.openWitness("halts");
+        await().until(() -> exit.isDone() || withoutData.status().role() == Role.HALTED);
+        RaftGroup other = host.open("sum", new CounterCluster.Counter());
+        assertThat(other.propose(Payload.of(1)).join().asLong()).isEqualTo(1);
+
+        CompletableFuture<Payload> unused =
+                host.open("fails", new OutOfMemory()).propose(Payload.EMPTY);
+        assertThat(exit.get(1, TimeUnit.MINUTES).code()).isEqualTo(Fault.Code.JVM_ERROR);
+    }
+
+    private static final class OutOfMemory implements StateMachine {
+        @Override
+        public Payload apply(Command command) {
+            throw new OutOfMemoryError("thrown by the test");
+        }
+
+        @Override
+        public Payload query(Payload query) {
+            return query;
+        }
+
+        @Override
+        public SnapshotSource snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void restore(DataInputStream in) {}
     }
 
     private HostConfig config(String node) {
