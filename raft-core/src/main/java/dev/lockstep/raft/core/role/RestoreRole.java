@@ -156,7 +156,8 @@ final class RestoreRole extends RoleState {
                         + awaited()
                         + ". The first start needs all of them, and nothing is served until then."
                         + " Run the same restore on those nodes, list them as peers and start"
-                        + " them.");
+                        + " them. If one is a witness, restore again on the others without it in"
+                        + " --voters, and add it afterwards.");
     }
 
     private void mismatch(ReplicaId from, String what) {

@@ -69,7 +69,10 @@ public record WitnessList(List<NodeId> nodes) {
                                         + ". The data is unchanged. To keep the replica, take "
                                         + self
                                         + " out of witnesses. "
-                                        + conversion(self)));
+                                        + conversion(self)
+                                        + ". If the cluster was just restored and waits for this node,"
+                                        + " skip the removal: restore again on the other voters,"
+                                        + " without this node in --voters"));
             }
         }
     }

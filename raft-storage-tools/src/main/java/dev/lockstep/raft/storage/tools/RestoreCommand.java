@@ -10,6 +10,7 @@ import dev.lockstep.raft.runtime.backup.BackupReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -100,12 +101,14 @@ final class RestoreCommand {
     }
 
     /**
+     * @param witnesses the witnesses of the new cluster, or null if they are unknown
      * @param indexFloor the offset to add to indexes, or null for the default
      * @param termFloor the offset to add to terms, or null for the default
      */
     void run(
             ClusterId cluster,
             RestoreVoters voters,
+            @Nullable List<String> witnesses,
             @Nullable Long indexFloor,
             @Nullable Long termFloor,
             boolean yes)
@@ -116,6 +119,7 @@ final class RestoreCommand {
             Path file = backup.file();
             GroupPlan raised = GroupPlan.of(backup, voters, indexFloor, termFloor);
             checkName(cluster, raised.header());
+            voters.refuseWitnesses(witnesses, raised.header());
             GroupPlan other = groups.put(raised.header().group(), raised);
             if (other != null) {
                 throw new RefusedException(

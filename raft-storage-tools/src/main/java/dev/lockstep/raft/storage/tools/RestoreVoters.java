@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage.tools;
 
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.backup.BackupHeader;
 import dev.lockstep.raft.runtime.backup.BackupReader;
 import java.nio.charset.StandardCharsets;
@@ -43,6 +44,36 @@ record RestoreVoters(NodeId self, List<NodeId> all) {
                             + " empty directory and add it");
         }
         return new RestoreVoters(self, List.copyOf(all));
+    }
+
+    /**
+     * Refuses a witness among the voters. It would not start on a restored directory, and the other
+     * voters would wait for it forever.
+     *
+     * @param listed the witnesses of the new cluster, or null to assume those of the backup
+     */
+    void refuseWitnesses(@Nullable List<String> listed, BackupHeader backup)
+            throws RefusedException {
+        for (NodeId voter : all) {
+            ReplicaId before = backup.membership().on(voter);
+            boolean isWitness =
+                    listed == null
+                            ? !isAlone() && before != null && before.isWitness()
+                            : listed.stream().map(String::strip).anyMatch(voter.value()::equals);
+            if (isWitness) {
+                throw new RefusedException(
+                        ("%1$s is a witness according to %2$s, and a witness cannot be restored."
+                                        + " Nothing was changed. Restore on the full nodes only, without"
+                                        + " %1$s in --voters. Then start %1$s with an empty directory, and"
+                                        + " run 'lockstep members add %1$s --witness --all-groups'. To"
+                                        + " restore it as a full node instead, pass --witnesses=''.")
+                                .formatted(
+                                        voter,
+                                        listed == null
+                                                ? "the backup of group '" + backup.group() + "'"
+                                                : "--witnesses or LOCKSTEP_WITNESSES"));
+            }
+        }
     }
 
     boolean isAlone() {

@@ -286,9 +286,18 @@ final class StorageCommand {
                             paramLabel = "NAME",
                             split = ",",
                             description =
-                                    "All voters of the new cluster, as names or as the peers list."
+                                    "All full voters of the new cluster, as names or as the peers list."
                                             + " Restore the same backups on each.")
                     @Nullable List<String> voterNames,
+            @Option(
+                            names = "--witnesses",
+                            paramLabel = "NAME",
+                            split = ",",
+                            defaultValue = "${env:LOCKSTEP_WITNESSES}",
+                            description =
+                                    "The witnesses of the new cluster, which are refused as voters."
+                                            + " Default: LOCKSTEP_WITNESSES, or those in the backup.")
+                    @Nullable List<String> witnesses,
             @Option(
                             names = "--index-floor",
                             paramLabel = "N",
@@ -326,7 +335,13 @@ final class StorageCommand {
                                     terminal(),
                                     new RestoreSources(terminal(), backups, allowIncomplete),
                                     target.directory())
-                            .run(cluster.id(), voters, indexFloor, termFloor, confirmation.yes);
+                            .run(
+                                    cluster.id(),
+                                    voters,
+                                    witnesses,
+                                    indexFloor,
+                                    termFloor,
+                                    confirmation.yes);
                     return DONE;
                 });
     }

@@ -75,6 +75,10 @@ final class Cluster implements AutoCloseable {
     }
 
     Cluster start(String node, Path directory) throws IOException {
+        return start(node, directory, false);
+    }
+
+    Cluster start(String node, Path directory, boolean witness) throws IOException {
         RaftHost host =
                 RaftHost.builder()
                         .cluster(name)
@@ -86,7 +90,9 @@ final class Cluster implements AutoCloseable {
                         .start();
         hosts.put(node, host);
         for (String group : groupNames) {
-            groups.put(node + "/" + group, host.open(group, new Sum()));
+            groups.put(
+                    node + "/" + group,
+                    witness ? host.openWitness(group) : host.open(group, new Sum()));
         }
         return this;
     }

@@ -144,6 +144,29 @@ class RestoreVotersTest {
     }
 
     @Test
+    void listedWitnessIsRefusedAsAVoter() {
+        Result result = tryRestore("n1", "sum", "--voters", "n1,n2,w=h:3", "--witnesses", "w");
+        assertThat(result.exit()).isEqualTo(StorageCommand.REFUSED);
+        assertThat(result.err()).contains("members add w --witness");
+        assertThat(root).isEmptyDirectory();
+        restore("n1", "sum", "--voters", "n1,n2", "--witnesses", "w");
+    }
+
+    @Test
+    void witnessOfTheBackupIsRefusedUnlessItBecomesAFullNode() throws Exception {
+        try (Cluster old = new Cluster("old", "sum")) {
+            for (String node : NODES) {
+                old.start(node, backups.resolve("sites-" + node), node.equals("n3"));
+            }
+            old.add("n1", 1);
+        }
+        export("sites-n1", "sum", "sites");
+        assertThat(tryRestore("n1", "sites", "--voters", "n1,n2,n3").err())
+                .contains("n3 is a witness according to the backup");
+        restore("n1", "sites", "--voters", "n1,n2,n3", "--witnesses=");
+    }
+
+    @Test
     void differentBackupsHaltBeforeServing() throws Exception {
         for (String node : NODES) {
             restore(node, node.equals("n3") ? "other" : "sum", "--voters", "n1,n2,n3");
