@@ -12,7 +12,7 @@ tests:
           - exp_labels: {severity: warning, instance: n2, job: lockstep}
             exp_annotations:
               summary: Prometheus cannot scrape n2
-              description: Run lockstep status, then restart or replace the node.
+              description: Run lockstep status, then restart the node. Replace it only if all groups serve without it.
 
   - interval: 1m
     input_series:

@@ -8,7 +8,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Prometheus cannot scrape {{ $labels.instance }}
-          description: Run lockstep status, then restart or replace the node.
+          description: Run lockstep status, then restart the node. Replace it only if all groups serve without it.
 
       - alert: LockstepNoNodes
         expr: absent(up{job="lockstep"} == 1)

@@ -55,15 +55,15 @@ final class Remedies {
             case DIRECTORY_LOCKED ->
                     "Stop the other process that uses the directory. Do not delete the lock file.";
             case LOG_CORRUPT ->
-                    "Check the disk. If the replica does not repair itself and a majority is healthy, copy its directory and run 'lockstep reset NODE --group GROUP', or replace the node.";
+                    "Check the disk. If the replica does not repair itself and the groups serve without this node, copy its directory and run 'lockstep reset NODE --group GROUP', or replace the node.";
             case LOG_GAP ->
-                    "Start from the complete directory. If that is gone and a majority is healthy, replace the node.";
+                    "Start from the complete directory. If that is gone and the groups serve without this node, replace the node.";
             case SNAPSHOT_CORRUPT ->
                     "Check the disk. If the replica has halted, restart the node: it recovers from an older snapshot, its log or a peer.";
             case DISK_FULL ->
                     "Free space or enlarge the disk, without deleting log or snapshot files. Do not restart the node: it resumes by itself.";
             case STORAGE_FAILED ->
-                    "Repair or mount the disk, and restart the node. If errors persist, replace the node.";
+                    "Repair or mount the disk, and restart the node. If errors persist and the groups serve without this node, replace the node.";
             case STATE_DIVERGED ->
                     "Look for nondeterminism, different code versions or faulty memory, then run 'lockstep reset NODE --group GROUP'. A restart is not enough.";
             case STATE_MISMATCH ->

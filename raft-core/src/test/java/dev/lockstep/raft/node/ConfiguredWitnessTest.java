@@ -166,6 +166,31 @@ class ConfiguredWitnessTest {
                 .hasMessageContaining("is listed in witnesses");
     }
 
+    @Test
+    void findingsDoNotAdviseReplacingTheOnlyHolderOfAWrite() throws IOException {
+        List.of("n1", "n2", "w").forEach(this::start);
+        RaftGroup group = openOnBoth("sum");
+        group.propose(Payload.of(1)).join();
+        hosts.remove("n2").close();
+        await().until(() -> remedies("n1").contains("members replace"));
+        group.propose(Payload.of(1)).join();
+
+        hosts.remove("n1").close();
+        start("n2");
+        hosts.get("n2").open("sum", new SumMachine());
+        for (String node : List.of("n2", "w")) {
+            await().untilAsserted(
+                            () ->
+                                    assertThat(remedies(node))
+                                            .contains("only copy")
+                                            .doesNotContain("replace"));
+        }
+    }
+
+    private String remedies(String node) {
+        return hosts.get(node).findings().stream().map(HostFinding::remedy).toList().toString();
+    }
+
     private List<String> alarms(String node) {
         return hosts.get(node).findings().stream()
                 .filter(finding -> finding.isAlarm() && finding.check().equals("voters"))

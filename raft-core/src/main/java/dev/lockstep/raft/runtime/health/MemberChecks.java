@@ -19,6 +19,10 @@ import java.util.TreeSet;
 public final class MemberChecks {
     private static final String NODES = "nodes";
     private static final String VOTERS = "voters";
+    private static final String REPLACE_NODE =
+            "Start that node, or repair the network. If it is gone for good, run 'lockstep members replace' or 'lockstep members remove'.";
+    private static final String KEEP_NODE =
+            "Start that node, or repair the network. Keep its data directory: it may hold the only copy of the latest writes. If that is destroyed and no node has a leader, see 'lockstep storage recover'.";
 
     private MemberChecks() {}
 
@@ -32,13 +36,23 @@ public final class MemberChecks {
     public static List<HostFinding> connections(
             Collection<GroupView> groups, NodeId self, List<NodeId> connected) {
         Set<NodeId> missing = new TreeSet<>();
+        Set<NodeId> needed = new TreeSet<>();
         for (GroupView view : groups) {
             Configuration configuration = view.configuration();
             if (configuration != null) {
                 Membership members = configuration.membership();
+                ReplicaId leader = view.roleView().leader();
+                // Only a leader is certain to have every acknowledged write.
+                boolean hasLeader =
+                        leader != null
+                                && (leader.node().equals(self)
+                                        || connected.contains(leader.node()));
                 for (ReplicaId member : members.replicas()) {
                     if (members.isVoter(member) || view.roleView().role() == Role.LEADER) {
                         missing.add(member.node());
+                    }
+                    if (!hasLeader && members.isVoter(member) && !member.isWitness()) {
+                        needed.add(member.node());
                     }
                 }
             }
@@ -54,7 +68,7 @@ public final class MemberChecks {
                                 HostFinding.warning(
                                         NODES,
                                         "there is no connection to the member " + node,
-                                        "Start that node, or repair the network. If it is gone for good, run 'lockstep members replace' or 'lockstep members remove'."))
+                                        needed.contains(node) ? KEEP_NODE : REPLACE_NODE))
                 .toList();
     }
 
@@ -86,7 +100,7 @@ public final class MemberChecks {
                                     VOTERS,
                                     "commits depend on a witness, so they are on fewer disks than usual, in "
                                             + Phrases.groups(onWitness),
-                                    "Start, repair or replace the full replica that is down or lags.")
+                                    "Start the full replica that is down, or repair its slow disk or link. Keep this node and its data directory: it may hold the only copy of the latest writes.")
                             .inGroup(onWitness.get(0)));
         }
         if (!unknown.isEmpty()) {
