@@ -281,6 +281,90 @@ class WitnessTest {
         assertThat(entriesSentTo(leader, witness(3))).extracting(Entry::index).containsExactly(5L);
     }
 
+    /**
+     * Writes one entry. The arguments are the heartbeat intervals that each replica needs for it.
+     * Returns whether the witness received the entry before the full follower had it.
+     */
+    private static boolean write(CoreProbe leader, int ownDisk, int follower, int witness) {
+        leader.sent();
+        leader.propose(1);
+        AppendAccepted accepted = new AppendAccepted(TERM, leader.core.last().index());
+        int sentAt = -1;
+        for (int tick = 0; ; tick++) {
+            if (tick >= ownDisk) {
+                leader.syncAll();
+            }
+            if (tick == follower) {
+                receive(leader, id(2), accepted);
+            }
+            if (sentAt < 0 && !entriesSentTo(leader, witness(3)).isEmpty()) {
+                sentAt = tick;
+            }
+            if (sentAt >= 0 && tick >= sentAt + witness) {
+                receive(leader, witness(3), accepted);
+                if (tick >= follower) {
+                    return sentAt < follower;
+                }
+            }
+            assertThat(tick).isLessThan(100);
+            leader.passTime(HEARTBEAT_NANOS);
+            receive(leader, witness(3), new HeartbeatReply(TERM, 0));
+        }
+    }
+
+    private static CoreProbe withSlowFollower(int intervals) {
+        CoreProbe leader = settled();
+        for (int i = 0; i < 10; i++) {
+            write(leader, 0, intervals, 0);
+        }
+        return leader;
+    }
+
+    @Test
+    void persistentlySlowFollowerIsNotAwaitedUntilItIsFastAgain() {
+        for (int intervals : new int[] {2, 4, 7, 12}) {
+            CoreProbe leader = withSlowFollower(intervals);
+            write(leader, 0, 0, 0);
+            assertThat(write(leader, 0, 3, 0)).as("despite one fast write").isTrue();
+            assertThat(leader.core.runsOnWitness()).as("between writes").isTrue();
+            for (int i = 0; i < 10; i++) {
+                write(leader, 0, 0, 0);
+            }
+            assertThat(leader.core.runsOnWitness()).isFalse();
+            assertThat(write(leader, 0, 7, 0)).isFalse();
+        }
+    }
+
+    @Test
+    void idleGroupLeavesTheWitnessAndItsNextWriteTestsTheFollower() {
+        CoreProbe leader = withSlowFollower(7);
+        time(leader, 2 * ELECTION_NANOS, id(2), witness(3));
+        assertThat(leader.core.runsOnWitness()).isFalse();
+        assertThat(write(leader, 0, 7, 0)).isTrue();
+        time(leader, 2 * ELECTION_NANOS, id(2), witness(3));
+        write(leader, 0, 0, 0);
+        assertThat(leader.core.runsOnWitness()).isFalse();
+    }
+
+    @Test
+    void witnessStaysUnusedIfItWouldGainLittle() {
+        for (int[] each : new int[][] {{0, 1, 0}, {0, 5, 4}, {4, 5, 0}}) {
+            CoreProbe leader = settled();
+            for (int i = 0; i < 30; i++) {
+                assertThat(write(leader, each[0], each[1], each[2])).isFalse();
+            }
+        }
+    }
+
+    @Test
+    void briefDelaysAndOneOutageDoNotMakeAFollowerSlow() {
+        CoreProbe leader = settled();
+        write(leader, 0, 50, 0);
+        for (int i = 0; i < 100; i++) {
+            assertThat(write(leader, 0, i % 10 == 0 ? 9 : 0, 0)).isFalse();
+        }
+    }
+
     @Test
     void fullVoterMayLagForExactlyOneElectionTimeout() {
         CoreProbe leader = settled();

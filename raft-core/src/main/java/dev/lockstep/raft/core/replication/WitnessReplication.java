@@ -23,11 +23,11 @@ import java.util.List;
  *
  * <p>If an entry has waited an election timeout for a majority made of full replicas while a quorum
  * still responds, the group <em>runs on the witness</em>. It does not wait if too many full
- * replicas are known to have closed; a broken connection is no such knowledge. A position is then
- * sent once the leader and enough other full replicas have persisted it for the witnesses to
- * complete a quorum. Until more full replicas catch up, those disks have the only copies. Entries
- * of older terms are sent only with one of this term, because until then they can be overwritten
- * (§3.6.2).
+ * replicas are {@linkplain FullMajorityPace persistently slow} or known to have closed; a broken
+ * connection is no such knowledge. A position is then sent once the leader and enough other full
+ * replicas have persisted it for the witnesses to complete a quorum. Until more full replicas catch
+ * up, those disks have the only copies. Entries of older terms are sent only with one of this term,
+ * because until then they can be overwritten (§3.6.2).
  */
 public final class WitnessReplication {
     private final Environment env;
@@ -37,6 +37,7 @@ public final class WitnessReplication {
     private final DurabilityTracker disk;
     private final CommitQueue commits;
     private final ProgressTracker followers;
+    private final FullMajorityPace pace;
 
     /** The last index that witnesses may receive. It can decrease after a membership change. */
     private long limit;
@@ -75,6 +76,7 @@ public final class WitnessReplication {
         this.disk = disk;
         this.commits = commits;
         this.followers = followers;
+        pace = new FullMajorityPace(env, followers);
     }
 
     /** Returns whether commits depend on a witness. */
@@ -145,18 +147,19 @@ public final class WitnessReplication {
     private void updateMode(long full) {
         long timeout = env.electionTimeoutNanos();
         long waitedNanos = env.now() - awaitedSinceNanos;
+        pace.update(log.lastIndex(), disk.durableIndex(), full);
         if (full >= awaited) {
             // Measured in rounds, as for a joining server (§4.2.1). Under load a full voter always
             // trails the witnesses, so keeping up is enough.
-            sendsUncommitted =
-                    sendsUncommitted && full < highestLimit && waitedNanos >= timeout / 2;
+            boolean catchingUp = full < highestLimit && waitedNanos >= timeout / 2;
+            sendsUncommitted &= catchingUp || pace.delaysWrites();
             awaited = full < log.lastIndex() ? log.lastIndex() : 0;
             awaitedSinceNanos = env.now();
             waitedNanos = 0;
         }
         if (!sendsUncommitted
                 && full < awaited
-                && (waitedNanos >= timeout || isFullMajorityClosed())
+                && (waitedNanos >= timeout || pace.delaysWrites() || isFullMajorityClosed())
                 && followers.silenceNanos() < timeout / 2) {
             sendsUncommitted = true;
             awaited = log.lastIndex();

@@ -42,9 +42,9 @@ public final class DiskMonitor {
         if (!latency.completed(completed, nowNanos)) {
             return;
         }
-        if (latency.averageNanos() < thresholdNanos()) {
+        if (latency.averageNanos() < slowWriteNanos(env)) {
             slowSamples = 0;
-        } else if (latency.lowNanos() >= thresholdNanos()) {
+        } else if (latency.lowNanos() >= slowWriteNanos(env)) {
             slowSinceNanos = slowSamples == 0 ? nowNanos : slowSinceNanos;
             slowSamples = Math.min(slowSamples + 1, PERSISTENCE);
         }
@@ -71,13 +71,13 @@ public final class DiskMonitor {
      * Returns the latency from which a write is slow. The core may learn of a sync up to one
      * heartbeat interval late.
      */
-    private long thresholdNanos() {
+    public static long slowWriteNanos(Environment env) {
         return Math.max(env.electionTimeoutNanos() / 5, 2 * env.heartbeatNanos());
     }
 
     public boolean isSlow() {
         return slowSamples == PERSISTENCE
-                && latency.lowNanos() >= thresholdNanos()
+                && latency.lowNanos() >= slowWriteNanos(env)
                 && env.now() - slowSinceNanos >= PERSISTENCE * env.electionTimeoutNanos();
     }
 
