@@ -8,6 +8,7 @@ import dev.lockstep.raft.coordination.state.data.MapFormat;
 import dev.lockstep.raft.coordination.state.data.MapTable;
 import dev.lockstep.raft.coordination.state.data.PrefixAccounts;
 import dev.lockstep.raft.coordination.state.data.Tenant;
+import dev.lockstep.raft.coordination.state.lease.LeaseNames;
 import dev.lockstep.raft.coordination.state.lease.LeaseOwners;
 import dev.lockstep.raft.coordination.state.lease.LeaseTable;
 import dev.lockstep.raft.coordination.state.lease.PermitTable;
@@ -148,6 +149,9 @@ public final class CoordinationMachine implements PublishingStateMachine, KeepAl
         Payload command = LeaseOwners.unwrap(proposal);
         int structure = command.byteAt(0);
         return structure == Wire.LEASES
+                || LeaseNames.isRecord(command)
+                || (structure == InspectionFormat.ID
+                        && command.byteAt(1) == InspectionFormat.REVOKE)
                 || structure == Quota.ID
                 || (structure == MapFormat.ID && command.byteAt(1) == MapFormat.EXPIRE);
     }

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.coordination.state.lease;
 
 import dev.lockstep.raft.coordination.state.lease.PermitQueue.Ticket;
+import dev.lockstep.raft.coordination.state.structure.Wire;
 import dev.lockstep.raft.model.Payload;
 
 /**
@@ -20,6 +21,19 @@ public final class LeaseNames {
     public static Payload record(long lease, String client) {
         PermitRequest request = new PermitRequest(QUEUE + lease, 1, 1, client);
         return PermitTable.acquire(lease, SEQUENCE, request, 0, false);
+    }
+
+    /** Returns whether a command only {@linkplain #record names} a lease. */
+    public static boolean isRecord(Payload command) {
+        return command.byteAt(0) == Wire.PERMITS
+                && command.byteAt(1) == PermitTable.ACQUIRE
+                && Wire.decode(
+                        command.from(2),
+                        in -> {
+                            Ticket ticket = Ticket.read(in);
+                            in.skipNBytes(in.available());
+                            return isName(ticket);
+                        });
     }
 
     public static boolean isName(Ticket ticket) {
