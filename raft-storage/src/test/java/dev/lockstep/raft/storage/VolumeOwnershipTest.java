@@ -142,10 +142,39 @@ class VolumeOwnershipTest {
                         owner.host(),
                         shift(owner.data(), device, inode, time),
                         owner.parent(),
-                        shift(owner.volume(), 0, 0, volumeTime))
+                        shift(owner.volume(), 0, 0, volumeTime),
+                        owner.lockInode())
                 .write(disk);
         Files.move(root.resolve("hosts"), root.resolve("remounted"));
         assertHasState(root.resolve("remounted/data"), volume);
+    }
+
+    @Test
+    void renumberedDiskWithChangedModesIsNoCopy() throws IOException {
+        recordOtherDeviceAndTime(DirectoryMark.lockInode(data));
+        assertHasState(data, volume);
+        recordOtherDeviceAndTime(0); // as by 0.4
+        assertHasState(data, volume);
+    }
+
+    @Test
+    void otherDiskWithTheSameDirectoryInodeIsACopy() throws IOException {
+        recordOtherDeviceAndTime(DirectoryMark.lockInode(data) + 1);
+        assertRefused(data);
+        recordOtherDeviceAndTime(DirectoryMark.lockInode(data));
+        assertRefused(Files.move(root.resolve("hosts"), root.resolve("other")).resolve("data"));
+    }
+
+    private void recordOtherDeviceAndTime(long lockInode) throws IOException {
+        FileSystemDisk disk = FileSystemDisk.at(volume);
+        VolumeOwner owner = VolumeOwner.read(disk);
+        new VolumeOwner(
+                        owner.host(),
+                        shift(owner.data(), 1, 0, 1),
+                        owner.parent(),
+                        owner.volume(),
+                        lockInode)
+                .write(disk);
     }
 
     @Test

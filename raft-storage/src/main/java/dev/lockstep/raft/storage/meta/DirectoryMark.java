@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 public record DirectoryMark(String path, long device, long inode, long lockChangedNanos) {
     /** Reads the attributes without opening a file. Those of a missing directory are unknown. */
     public static DirectoryMark of(Path directory) throws IOException {
-        boolean unix = directory.getFileSystem().supportedFileAttributeViews().contains("unix");
+        boolean unix = isUnix(directory);
         long device = 0;
         long inode = 0;
         long changed = 0;
@@ -37,6 +37,16 @@ public record DirectoryMark(String path, long device, long inode, long lockChang
             changed = time.to(TimeUnit.NANOSECONDS);
         }
         return new DirectoryMark(directory.toString(), device, inode, changed);
+    }
+
+    /** Returns the inode number of a directory's lock file, or 0 if it is unknown. */
+    public static long lockInode(Path directory) throws IOException {
+        Path lock = directory.resolve(DirectoryLock.FILE);
+        return isUnix(lock) && Files.exists(lock) ? (Long) Files.getAttribute(lock, "unix:ino") : 0;
+    }
+
+    private static boolean isUnix(Path path) {
+        return path.getFileSystem().supportedFileAttributeViews().contains("unix");
     }
 
     /**

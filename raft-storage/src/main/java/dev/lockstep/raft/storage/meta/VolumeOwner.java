@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param host the incarnation of the data directory
  * @param parent the directory that contains the data directory
+ * @param lockInode the inode number of the data directory's lock file; 0 if unknown, as after 0.4
  */
 public record VolumeOwner(
-        UUID host, DirectoryMark data, DirectoryMark parent, DirectoryMark volume) {
+        UUID host, DirectoryMark data, DirectoryMark parent, DirectoryMark volume, long lockInode) {
     public static final String NAME = "owner";
 
     private static final AtomicFile FILE =
@@ -39,7 +40,8 @@ public record VolumeOwner(
                     ValueCodec.uuid(bytes),
                     DirectoryMark.read(bytes),
                     DirectoryMark.read(bytes),
-                    DirectoryMark.read(bytes));
+                    DirectoryMark.read(bytes),
+                    bytes.hasRemaining() ? bytes.getLong() : 0);
         } catch (BufferUnderflowException e) {
             throw FILE.corrupt(disk, bytes.position(), "the file is too short");
         }
@@ -52,6 +54,7 @@ public record VolumeOwner(
         data.writeTo(bytes);
         parent.writeTo(bytes);
         volume.writeTo(bytes);
+        bytes.putLong(lockInode);
         FILE.replace(disk, bytes);
     }
 }

@@ -89,7 +89,8 @@ public final class VolumeOwnership {
                         host.incarnation(),
                         DirectoryMark.of(data.path()),
                         DirectoryMark.of(parentOf(data.path())),
-                        DirectoryMark.of(files.path()));
+                        DirectoryMark.of(files.path()),
+                        DirectoryMark.lockInode(data.path()));
         try {
             if (!owner.equals(VolumeOwner.read(volume))) {
                 owner.write(volume);
@@ -117,10 +118,17 @@ public final class VolumeOwnership {
         }
         DirectoryMark dataNow = DirectoryMark.of(data.path());
         DirectoryMark volumeNow = DirectoryMark.of(files.path());
-        // Kubernetes may attach a disk as another device and also change the owner of all files.
+        // A disk may return as another device after the owner or mode of its files was changed.
+        // The roots of two disks have equal inode numbers, so that alone is not enough.
+        boolean isInPlace =
+                dataNow.path().equals(owner.data().path())
+                        && (owner.lockInode() == 0
+                                || owner.lockInode() == DirectoryMark.lockInode(data.path()));
         boolean reattached =
                 dataNow.inode() == owner.data().inode()
-                        && volumeNow.lockChangedNanos() != owner.volume().lockChangedNanos();
+                        && (isInPlace
+                                || volumeNow.lockChangedNanos()
+                                        != owner.volume().lockChangedNanos());
         if (owner.data().matches(dataNow) || reattached || !owner.volume().matches(volumeNow)) {
             return null; // the directory is the original, or it was moved with its volume
         }
