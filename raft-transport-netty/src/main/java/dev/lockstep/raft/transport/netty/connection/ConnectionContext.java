@@ -61,6 +61,12 @@ final class ConnectionContext {
     /** Once set, the transport dials, accepts and reports no more connections. */
     boolean closed;
 
+    /**
+     * Set when a peer has found this host to be a copy of a running one. It then makes no more
+     * connections, or it would take the original's place at the next restart or network fault.
+     */
+    boolean isCopy;
+
     /** Inbound connections that are still in their handshake, oldest first. */
     final Map<InboundConnection, ChannelHandlerContext> pendingHandshakes = new LinkedHashMap<>();
 

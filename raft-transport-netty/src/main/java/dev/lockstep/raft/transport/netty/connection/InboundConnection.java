@@ -38,7 +38,7 @@ final class InboundConnection extends PeerConnection {
     /** The largest interval that {@code NettyOptions} allows. */
     private static final long MAX_INTERVAL_MILLIS = TimeUnit.DAYS.toMillis(1);
 
-    private static final byte[] PONG = HandshakeFrames.encode(Frame.Signal.PONG);
+    static final byte[] PONG = HandshakeFrames.encode(Frame.Signal.PONG);
     private static final byte[] PROBE_ACK = HandshakeFrames.encode(Frame.Signal.PROBE_ACK);
 
     private final PeerLinks links;
@@ -53,7 +53,6 @@ final class InboundConnection extends PeerConnection {
     private boolean receivedControl;
     private boolean droppedBefore;
     private boolean wasIdle;
-    private long lastReadNanos;
     private long idleTimeoutNanos;
 
     /** The next idle check; null until the handshake succeeds. */
@@ -72,7 +71,7 @@ final class InboundConnection extends PeerConnection {
 
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
-        if (host.closed) {
+        if (host.closed || host.isCopy) {
             host.counters.connectionsRefused.increment();
             disconnect(ctx);
             return;
@@ -227,7 +226,7 @@ final class InboundConnection extends PeerConnection {
 
     /** Closes an idle connection, so that a dead host does not keep its node id claimed. */
     private void checkIdle(ChannelHandlerContext ctx) {
-        long restNanos = lastReadNanos + idleTimeoutNanos - System.nanoTime();
+        long restNanos = lastReadNanos() + idleTimeoutNanos - System.nanoTime();
         if (restNanos > 0) {
             wasIdle = false;
             scheduleIdleCheck(ctx, restNanos);
@@ -248,9 +247,6 @@ final class InboundConnection extends PeerConnection {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         super.channelRead(ctx, message);
-        if (readMadeProgress()) {
-            lastReadNanos = System.nanoTime();
-        }
         if (peer != null) {
             throttle.afterRead(ctx.channel());
         }

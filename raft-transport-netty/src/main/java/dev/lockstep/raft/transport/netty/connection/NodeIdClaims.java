@@ -6,25 +6,39 @@ import dev.lockstep.raft.spi.HostIdentity;
 import io.netty.channel.Channel;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks which process holds each peer's node id while a connection to or from it is open.
  *
  * <p>A second process with that id is refused. The same process may reconnect, and a later boot of
- * its directory may replace it, because the directory lock proves that the earlier one is dead.
- * {@link dev.lockstep.raft.spi.PeerBoots} remembers boots after their connections close.
+ * its directory may replace it after a {@link TakeoverCheck}. {@link
+ * dev.lockstep.raft.spi.PeerBoots} remembers boots after their connections close.
  */
 final class NodeIdClaims {
     private final Map<NodeId, Claim> byNode = new HashMap<>();
 
-    private static final class Claim {
+    /** A process and its open connections. */
+    static final class Claim {
         final HostIdentity holder;
         @Nullable Channel accepted;
         @Nullable Channel dialled;
+        @Nullable OutboundQueue queue; // of the dialled connection
 
         Claim(HostIdentity holder) {
             this.holder = holder;
+        }
+
+        /** Returns the time since either connection received data. */
+        long silenceNanos(long nowNanos) {
+            return Math.min(silenceNanos(accepted, nowNanos), silenceNanos(dialled, nowNanos));
+        }
+
+        private static long silenceNanos(@Nullable Channel channel, long nowNanos) {
+            PeerConnection connection =
+                    channel == null ? null : channel.pipeline().get(PeerConnection.class);
+            return connection == null ? Long.MAX_VALUE : nowNanos - connection.lastReadNanos();
         }
 
         void closeAll() {
@@ -53,6 +67,23 @@ final class NodeIdClaims {
         return fault;
     }
 
+    /** Registers the queue of the outbound connection that was just claimed. */
+    void sendsThrough(NodeId node, OutboundQueue queue) {
+        Objects.requireNonNull(byNode.get(node)).queue = queue;
+    }
+
+    /** Returns the claim of another process to this one's node id, or null. */
+    @Nullable Claim heldAgainst(HostIdentity host) {
+        Claim claim = byNode.get(host.node());
+        return claim == null || claim.holder.equals(host) ? null : claim;
+    }
+
+    /** Ends a claim and closes its connections. */
+    void evict(Claim claim) {
+        byNode.remove(claim.holder.node(), claim);
+        claim.closeAll();
+    }
+
     void release(NodeId node, Channel channel) {
         Claim claim = byNode.get(node);
         if (claim == null) {
@@ -63,6 +94,7 @@ final class NodeIdClaims {
         }
         if (claim.dialled == channel) {
             claim.dialled = null;
+            claim.queue = null;
         }
         if (claim.accepted == null && claim.dialled == null) {
             byNode.remove(node);
@@ -76,8 +108,8 @@ final class NodeIdClaims {
 
     /** Returns the conflict between this process and the holder of its node id, or null. */
     @Nullable Fault conflict(HostIdentity host, String where) {
-        Claim claim = byNode.get(host.node());
-        if (claim == null || claim.holder.equals(host)) {
+        Claim claim = heldAgainst(host);
+        if (claim == null) {
             return null;
         }
         Fault fault =

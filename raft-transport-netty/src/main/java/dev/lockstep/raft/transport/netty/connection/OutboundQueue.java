@@ -20,6 +20,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,6 +92,9 @@ final class OutboundQueue {
     private volatile boolean batchStarted;
 
     private long batchNanos;
+
+    private boolean probeRequested; // before the next control frame
+    private long acknowledgedProbes;
 
     private boolean discarded;
     private long logBeforeSnapshot; // log bytes written while a snapshot chunk waits
@@ -251,10 +255,28 @@ final class OutboundQueue {
         return control.writtenTotal() >= added;
     }
 
+    /**
+     * Asks the peer to respond. Probes are acknowledged in order, whereas a pong may be old.
+     *
+     * @return whether the peer has acknowledged a probe sent after this call; never true for a peer
+     *     without flow control
+     */
+    BooleanSupplier requestResponse() {
+        long earlierProbes;
+        synchronized (this) {
+            earlierProbes = acknowledgedProbes + window.unacknowledgedProbes();
+            probeRequested = flowControl;
+        }
+        add(HandshakeFrames.encode(Frame.Signal.PING));
+        flush();
+        return () -> acknowledgedProbes > earlierProbes;
+    }
+
     /** Records a pong, which may open the window. */
     void pong(boolean acknowledgesProbe) {
         synchronized (this) {
             if (acknowledgesProbe) {
+                acknowledgedProbes++;
                 window.acknowledged(System.nanoTime());
             } else {
                 window.heard(System.nanoTime());
@@ -300,7 +322,7 @@ final class OutboundQueue {
             if (remainder == null && !control.isEmpty()) {
                 remainder = control.poll();
                 remainderLane = control;
-                header = window.sendingControl(System.nanoTime()) ? PROBE : null;
+                header = probesBeforeControl() ? PROBE : null;
             } else if (remainder == null) {
                 header = takeBulk();
             }
@@ -324,6 +346,15 @@ final class OutboundQueue {
         if (probe) {
             writeFraming(PROBE);
         }
+        return true;
+    }
+
+    private boolean probesBeforeControl() {
+        if (!probeRequested) {
+            return window.sendingControl(System.nanoTime());
+        }
+        probeRequested = false;
+        window.probe(System.nanoTime());
         return true;
     }
 

@@ -46,6 +46,7 @@ abstract class PeerConnection extends FrameReader {
     private boolean firstFrameSeen;
     private boolean checksumsAgreed;
     private boolean readMadeProgress;
+    private long lastReadNanos;
 
     /** Null until {@link #startBlocks}, and if either side sends no checksums. */
     private @Nullable BlockDecoder blocks;
@@ -75,14 +76,18 @@ abstract class PeerConnection extends FrameReader {
         host.counters.bytesReceived.add(((ByteBuf) message).readableBytes());
         readMadeProgress = blocks == null;
         super.channelRead(ctx, message);
+        if (readMadeProgress) {
+            lastReadNanos = System.nanoTime();
+        }
     }
 
     /**
-     * Returns false if the latest read only added to an incomplete block. A block that has lost
-     * bytes absorbs the heartbeats after it, and may take minutes to fill and fail its checksum.
+     * Returns the time of the latest read that did more than add to an incomplete block. A block
+     * that has lost bytes absorbs the heartbeats after it, and may take minutes to fill and fail
+     * its checksum.
      */
-    final boolean readMadeProgress() {
-        return readMadeProgress;
+    final long lastReadNanos() {
+        return lastReadNanos;
     }
 
     /** Returns whether the connection has neither TLS nor checksums. */
@@ -170,6 +175,18 @@ abstract class PeerConnection extends FrameReader {
             then.accept(claimed); // do not persist the boot of a refused peer
             return;
         }
+        NodeIdClaims.Claim earlier = host.claims.heldAgainst(other);
+        if (earlier != null) {
+            new TakeoverCheck(
+                            this,
+                            ctx.channel(),
+                            other,
+                            earlier,
+                            () -> verifyBoot(ctx, other, then),
+                            then)
+                    .start();
+            return;
+        }
         host.peerBoots.meet(
                 other,
                 fault ->
@@ -198,6 +215,7 @@ abstract class PeerConnection extends FrameReader {
 
     final void refusedBy(ChannelHandlerContext ctx, NodeId node, Fault fault) {
         refused = true;
+        host.isCopy |= TakeoverCheck.provesCopy(host.self, fault);
         host.counters.connectionsRefused.increment();
         String text =
                 node

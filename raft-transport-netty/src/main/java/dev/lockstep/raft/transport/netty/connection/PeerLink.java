@@ -312,6 +312,7 @@ final class PeerLink implements OutboundConnection.Listener {
                         ack.flowControl(),
                         ack.continuations());
         queue = opened;
+        host.claims.sendsThrough(peer, opened);
         Keepalive watch = new Keepalive(opened, host.options.keepaliveTimeout());
         keepalive = watch;
         long everyNanos = host.options.keepaliveInterval().toNanos();
@@ -463,7 +464,7 @@ final class PeerLink implements OutboundConnection.Listener {
     }
 
     private boolean isClosed() {
-        return ended || host.closed;
+        return ended || host.closed || host.isCopy;
     }
 
     void close() {

@@ -126,10 +126,15 @@ public final class SendWindow {
         return needsProbe;
     }
 
-    private void probe(long nowNanos) {
+    /** Records a probe that follows all data sent so far. */
+    public void probe(long nowNanos) {
         probes.addLast(new Probe(nowNanos, unprobedBytes, logPosition));
         probedBytes += unprobedBytes;
         unprobedBytes = 0;
+    }
+
+    public int unacknowledgedProbes() {
+        return probes.size();
     }
 
     /** Returns whether everything that was sent counts as delivered. */
