@@ -35,6 +35,11 @@ public final class ElectionTimer {
         expireIn(timeout + env.random().nextLong(timeout) + last / HIGHEST_PRIORITY);
     }
 
+    /** Returns the longest time that {@link #restart} draws, at the lowest priority. */
+    public long longestNanos() {
+        return 3 * env.stretchedTimeoutNanos();
+    }
+
     /** Adds the backoff, which may still grow, until the timer is next set. */
     public void extendBy(ElectionBackoff delay) {
         backoff = delay;

@@ -17,6 +17,7 @@ import dev.lockstep.raft.message.RequestVote;
 import dev.lockstep.raft.message.Resignation;
 import dev.lockstep.raft.message.VoteReply;
 import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.quorum.VoteTally;
@@ -118,6 +119,14 @@ public final class Candidate extends RoleState {
         if (!preVote && state.terms.isDurable()) {
             tally.record(state.env.self(), true);
             conclude();
+        }
+    }
+
+    /** Repeats an early pre-vote, which a voter that has just restarted did not receive. */
+    @Override
+    public void onConnected(NodeId peer) {
+        if (early && preVote) {
+            scheduleRetry();
         }
     }
 

@@ -52,8 +52,8 @@ public final class Follower extends RoleState {
     /** Whether this replica is quiescent and expects no heartbeats. */
     private boolean quiescent;
 
-    /** Whether this replica has let an election timeout pass because it could not serve. */
-    private boolean yielded;
+    /** Until when a restoring replica lets others campaign. Set at its first chance. */
+    private long yieldUntilNanos = Environment.NO_DEADLINE;
 
     Follower(RaftState state, RoleManager roles) {
         super(state, roles);
@@ -208,11 +208,8 @@ public final class Follower extends RoleState {
             forgetLeader(); // a silent leader cannot help with the repair
             return; // a leader could not replicate entries that it cannot read
         }
-        if (!yielded
-                && state.health.readiness.isRestoring()
-                && state.configurations.membership().voters().size() > 1) {
-            yielded = true; // only once, because no other voter may be able to win
-            timer.restart();
+        if (yieldsWhileRestoring()) {
+            timer.postpone(state.env.now() + state.env.heartbeatNanos()); // the restore may end
             forgetLeader();
             return;
         }
@@ -227,6 +224,20 @@ public final class Follower extends RoleState {
                 announcer.announce(); // an unserved learner may have been removed
             }
         }
+    }
+
+    /**
+     * Returns whether to leave the election to voters that can serve. The wait outlasts their
+     * timers, and then ends, because no other voter may be able to win.
+     */
+    private boolean yieldsWhileRestoring() {
+        if (!state.health.readiness.isRestoring()
+                || state.configurations.membership().voters().size() <= 1) {
+            return false;
+        }
+        long untilNanos = state.env.now() + timer.longestNanos() + state.env.heartbeatNanos();
+        yieldUntilNanos = Math.min(yieldUntilNanos, untilNanos);
+        return state.env.now() < yieldUntilNanos;
     }
 
     /** A replica that cannot campaign must still stop sending requests to a dead leader. */
@@ -445,7 +456,7 @@ public final class Follower extends RoleState {
         if (!state.knownLeader.isHeard()) {
             state.health.readiness.contactResumed();
         }
-        yielded = false;
+        yieldUntilNanos = Environment.NO_DEADLINE;
         if (state.knownLeader.heard(from)) {
             state.health.elections.leaderElected();
             timer.restart();

@@ -19,17 +19,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Leadership passes from n3 to n2, not to n1, which has the whole log but cannot serve yet. */
 @Tag("slow")
+@Tag("simulation")
 class SuccessorTest {
     enum Obstacle {
         RESTORES_AT_START,
@@ -44,7 +44,8 @@ class SuccessorTest {
         CLOSE,
         REMOVE,
         DEMOTE,
-        CRASH
+        CRASH,
+        VANISH
     }
 
     private static final NodeId N1 = NodeId.of("n1");
@@ -57,10 +58,10 @@ class SuccessorTest {
                     .electionPriority(50)
                     .build();
 
-    private final RaftCluster cluster = RaftCluster.simulated(3, 2).options(OPTIONS);
-    private final Consumer<Duration> sleep = cluster.sleeper();
     private final List<Machine> machines = new ArrayList<>();
-    private final ReplicatedGroup<Machine> group = cluster.open("sum", Machine::new);
+    private RaftCluster cluster;
+    private Consumer<Duration> sleep;
+    private ReplicatedGroup<Machine> group;
 
     /** Slow after a restart, in steps too short to count as a stall. */
     private final class Machine extends Sum {
@@ -83,6 +84,12 @@ class SuccessorTest {
             sleep.accept(Duration.ofSeconds(9));
             super.restore(in);
         }
+    }
+
+    private void start(long seed) {
+        cluster = RaftCluster.simulated(3, seed).options(OPTIONS);
+        sleep = cluster.sleeper();
+        group = cluster.open("sum", Machine::new);
     }
 
     @AfterEach
@@ -135,22 +142,42 @@ class SuccessorTest {
         }
     }
 
-    static Stream<Arguments> handovers() {
+    /** Elections depend on random timers, so they get more seeds than transfers. */
+    static LongStream seeds() {
+        return LongStream.rangeClosed(1, Long.getLong("failover.seeds", 8));
+    }
+
+    private static LongStream transferSeeds() {
+        return seeds().limit(Math.max(1, seeds().count() / 4));
+    }
+
+    static Stream<Arguments> obstacles() {
         return Stream.of(Obstacle.values())
-                .flatMap(
-                        obstacle ->
-                                Stream.of(Handover.values())
-                                        .filter(
-                                                handover ->
-                                                        handover != Handover.CRASH
-                                                                || obstacle.name()
-                                                                        .startsWith("RESTORES"))
-                                        .map(handover -> Arguments.of(obstacle, handover)));
+                .flatMap(each -> transferSeeds().mapToObj(seed -> Arguments.of(each, seed)));
+    }
+
+    static Stream<Arguments> restarts() {
+        return obstacles().filter(each -> each.get()[0] != Obstacle.APPLIES_SLOWLY);
+    }
+
+    static List<Arguments> handovers() {
+        List<Arguments> all = new ArrayList<>();
+        for (Obstacle obstacle : Obstacle.values()) {
+            for (Handover handover : Handover.values()) {
+                boolean election = handover == Handover.CRASH || handover == Handover.VANISH;
+                if (!election || obstacle.name().startsWith("RESTORES")) {
+                    (election ? seeds() : transferSeeds())
+                            .forEach(seed -> all.add(Arguments.of(obstacle, handover, seed)));
+                }
+            }
+        }
+        return all;
     }
 
     @ParameterizedTest
     @MethodSource("handovers")
-    void readyVoterTakesOver(Obstacle obstacle, Handover handover) {
+    void readyVoterTakesOver(Obstacle obstacle, Handover handover, long seed) {
+        start(seed);
         obstruct(obstacle);
         RaftGroup leader = group.on("n3");
         switch (handover) {
@@ -161,18 +188,54 @@ class SuccessorTest {
             case DEMOTE ->
                     leader.changeMembers(MembershipChange.builder().demote("n3").build()).join();
             case CRASH -> cluster.kill("n3");
+            case VANISH -> cluster.isolate("n3");
         }
         cluster.waitUntil(
                 "a successor",
                 () ->
                         Stream.of("n1", "n2")
                                 .anyMatch(node -> group.on(node).status().role() == Role.LEADER));
+        assertThat(group.on("n2").status().role()).isEqualTo(Role.LEADER);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void restoringVoterLetsAVoterRepeatALostPreVote(long seed) {
+        start(seed);
+        obstruct(Obstacle.RESTORES_AT_START);
+        cluster.cut(N1, NodeId.of("n2"));
+        cluster.kill("n3");
+        cluster.pass(Duration.ofMillis(1200));
+        cluster.heal();
         assertThat(group.leader()).isEqualTo("n2");
     }
 
     @ParameterizedTest
-    @EnumSource
-    void namedTargetIsRefusedUntilItCanServeAndWritesContinue(Obstacle obstacle) {
+    @MethodSource("seeds")
+    void voterThatConnectsLateIsAskedBeforeTheElectionTimeout(long seed) {
+        start(seed);
+        obstruct(Obstacle.RESTORES_AT_START);
+        cluster.kill("n3");
+        cluster.pass(OPTIONS.electionTimeout());
+        assertThat(group.on("n2").status().role()).isEqualTo(Role.LEADER);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void restoringVoterWinsIfNoOtherCan(long seed) {
+        start(seed);
+        obstruct(Obstacle.RESTORES_AT_START);
+        cluster.cut(NodeId.of("n2"), NodeId.of("n3"));
+        group.on("n3").propose(ONE).join();
+        cluster.kill("n3");
+        assertThat(group.leader()).isEqualTo("n1");
+        assertThat(machines.get(3).sum()).as("still restoring").isZero();
+    }
+
+    @ParameterizedTest
+    @MethodSource("obstacles")
+    void namedTargetIsRefusedUntilItCanServeAndWritesContinue(Obstacle obstacle, long seed) {
+        start(seed);
         obstruct(obstacle);
         CompletableFuture<NodeId> transfer = group.on("n3").transferLeadership(N1);
         group.on("n3").propose(ONE).join();
@@ -185,16 +248,19 @@ class SuccessorTest {
     }
 
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "APPLIES_SLOWLY")
-    void preferredVoterLeadsOnlyOnceItCanServe(Obstacle obstacle) {
+    @MethodSource("restarts")
+    void preferredVoterLeadsOnlyOnceItCanServe(Obstacle obstacle, long seed) {
+        start(seed);
         cluster.options(OPTIONS.with().electionPriority(100).build());
         obstruct(obstacle);
         cluster.waitUntil("n1 leads", () -> group.on("n1").status().role() == Role.LEADER);
         assertThat(machines.get(3).sum()).isEqualTo(100);
     }
 
-    @Test
-    void onlyAClosingLeaderSettlesForAVoterThatCannotServe() {
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void onlyAClosingLeaderSettlesForAVoterThatCannotServe(long seed) {
+        start(seed);
         obstruct(Obstacle.RESTORES_AT_START);
         cluster.stop("n2");
         cluster.pass(Duration.ofMillis(100));
