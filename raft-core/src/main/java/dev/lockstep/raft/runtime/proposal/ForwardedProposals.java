@@ -122,6 +122,15 @@ final class ForwardedProposals {
         }
     }
 
+    /** Makes the replies of a former leader due. */
+    void leaderFailed(ReplicaId former, long nowNanos) {
+        for (Attempt sent : awaited.values()) {
+            if (sent.leader.equals(former)) {
+                await(sent, nowNanos);
+            }
+        }
+    }
+
     boolean awaits(long id) {
         return awaited.containsKey(id);
     }

@@ -218,6 +218,11 @@ public final class Forwarder {
         forwarded.leaderChanged(leader, term, nowNanos, proposals::retryAfterUnknown);
     }
 
+    /** Ends the wait for a former leader at the next {@link #expireReplies}. */
+    public void leaderFailed(ReplicaId former, long nowNanos) {
+        forwarded.leaderFailed(former, nowNanos);
+    }
+
     /**
      * Holds proposals briefly if a former leader may still return earlier ones. A leader that has
      * crashed is disconnected, and does not delay the failover.

@@ -133,6 +133,7 @@ final class ReplicaMessages {
             return;
         }
         driver.quiescence().applyPendingSuspicion();
+        proposals.heard(from, message);
         if (message instanceof ForwardProposal forward) {
             deliver(from, message);
             onForward(from, forward);

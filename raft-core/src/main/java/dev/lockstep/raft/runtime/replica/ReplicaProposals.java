@@ -3,7 +3,9 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.message.CheckCommands;
 import dev.lockstep.raft.message.ForwardProposal;
+import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
+import dev.lockstep.raft.message.RequestVote;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
@@ -50,6 +52,7 @@ public final class ReplicaProposals {
     private final ProposalGate gate;
     private final @Nullable TrialDecoding trials;
     private final ReplySender replies;
+    private final LeaderSilence silence = new LeaderSilence();
 
     /** Null until a reply to a forwarded proposal is overdue. */
     private @Nullable ReplyGrace replyGrace;
@@ -126,6 +129,15 @@ public final class ReplicaProposals {
 
     // ---- messages from peers ----
 
+    /** Records a message of any kind. */
+    void heard(ReplicaId from, Message message) {
+        if (silence.watches(from)) {
+            silence.heard(from, driver.nowNanos());
+        } else if (message instanceof RequestVote request && !request.transfer()) {
+            silence.challenged();
+        }
+    }
+
     /** Appends, holds or refuses a forwarded proposal. */
     void onForward(ReplicaId from, ForwardProposal forward) {
         hasProposals = true;
@@ -175,9 +187,42 @@ public final class ReplicaProposals {
     }
 
     void leaderChanged(@Nullable ReplicaId leader, long term) {
-        forwarder.leaderChanged(leader, term, context.clock().nanoTime());
-        forwarder.awaitFormerLeader(leader, term, this::isConnected, context.clock().nanoTime());
+        long now = context.clock().nanoTime();
+        forwarder.leaderChanged(leader, term, now);
+        forwarder.awaitFormerLeader(leader, term, this::isConnected, now);
+        if (leader != null && forwarder.awaitedCount() > 0 && replacesFailedLeader(leader, now)) {
+            // If this host was paused instead, the replies have arrived but are still unread.
+            silence.suspect(now + core.slowdown() * heartbeatNanos());
+        }
+        silence.leaderChanged(leader, now);
         pause.end();
+    }
+
+    /** Returns whether the former leader is disconnected, or its silence caused the election. */
+    private boolean replacesFailedLeader(ReplicaId next, long now) {
+        ReplicaId former = silence.leader();
+        if (former == null || former.equals(next)) {
+            return false;
+        }
+        if (!context.coreLoop().peers().states().getOrDefault(former.node(), true)) {
+            return true;
+        }
+        // This replica may have received one heartbeat more than the voters did. Voters that
+        // lose their connections to the leader do not wait for the timeout at all.
+        long limitNanos =
+                silence.isChallenged()
+                        ? heartbeatNanos()
+                        : electionTimeoutNanos() - heartbeatNanos();
+        return silence.nanos(now) >= core.slowdown() * limitNanos
+                && !isSendingBulkData(former.node(), now);
+    }
+
+    private boolean isSendingBulkData(NodeId peer, long now) {
+        return driver.slowLinks(now).stream()
+                .anyMatch(
+                        link ->
+                                link.peer().equals(peer)
+                                        && link.inboundNanos() >= electionTimeoutNanos() / 2);
     }
 
     // ---- the phases of a drain, in order ----
@@ -197,6 +242,10 @@ public final class ReplicaProposals {
     }
 
     private void expireProposals(long now) {
+        ReplicaId failed = silence.takeFailed(now);
+        if (failed != null) {
+            forwarder.leaderFailed(failed, now);
+        }
         long dueNanos = forwarder.replyDeadlineNanos();
         if (dueNanos <= now) {
             if (replyGrace == null) {
@@ -269,6 +318,7 @@ public final class ReplicaProposals {
 
     private long proposalDeadlineNanos(long now) {
         long deadline = Math.min(local.deadlineNanos(), Math.max(replyDeadlineNanos(), now + 1));
+        deadline = Math.min(deadline, Math.max(silence.deadlineNanos(), now + 1));
         // While other releases are asked, their reply brings the next offer.
         long trialNanos = gate.trialDeadlineNanos();
         long offerNanos = trialNanos == Long.MAX_VALUE ? now + 1 : Math.max(trialNanos, now + 1);
@@ -293,6 +343,10 @@ public final class ReplicaProposals {
 
     private long electionTimeoutNanos() {
         return driver.options().electionTimeout().toNanos();
+    }
+
+    private long heartbeatNanos() {
+        return driver.options().heartbeatInterval().toNanos();
     }
 
     // ---- status and shutdown ----
