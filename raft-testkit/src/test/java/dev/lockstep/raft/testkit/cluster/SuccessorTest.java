@@ -203,9 +203,10 @@ class SuccessorTest {
     void restoringVoterLetsAVoterRepeatALostPreVote(long seed) {
         start(seed);
         obstruct(Obstacle.RESTORES_AT_START);
+        cluster.waitUntil("a connection", () -> cluster.areConnected(N1, NodeId.of("n2")));
         cluster.cut(N1, NodeId.of("n2"));
         cluster.kill("n3");
-        cluster.pass(Duration.ofMillis(1200));
+        cluster.pass(Duration.ofMillis(200));
         cluster.heal();
         assertThat(group.leader()).isEqualTo("n2");
     }
