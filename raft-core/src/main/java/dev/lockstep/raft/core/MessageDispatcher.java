@@ -23,6 +23,7 @@ import dev.lockstep.raft.message.RequestSleep;
 import dev.lockstep.raft.message.RequestVote;
 import dev.lockstep.raft.message.SleepReply;
 import dev.lockstep.raft.message.SnapshotChunk;
+import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.message.VoteReply;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.LogPosition;
@@ -47,6 +48,9 @@ final class MessageDispatcher {
         }
         if (state.env.hasClosedPeers() && showsOpenReplica(message)) {
             state.env.reopened(from.node());
+        }
+        if (isHandover(message) && message.term() >= state.terms.current()) {
+            state.health.transfers.onHandover();
         }
         if (message instanceof FoundingState theirs) {
             onFoundingState(from, theirs);
@@ -93,6 +97,11 @@ final class MessageDispatcher {
             }
             roles.current().onMessage(from, message);
         }
+    }
+
+    private static boolean isHandover(Message message) {
+        return message instanceof TimeoutNow
+                || (message instanceof RequestVote request && request.transfer());
     }
 
     /** These messages share a lane with {@link ReplicaClosed}, so it cannot overtake them. */

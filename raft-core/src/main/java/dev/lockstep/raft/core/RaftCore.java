@@ -412,6 +412,23 @@ public final class RaftCore {
         state.env.mayDeferAppends(allowed);
     }
 
+    /**
+     * Returns whether this is a running full voter of a group with a witness, but not its leader.
+     */
+    public boolean followsBesideWitness() {
+        return role() != Role.LEADER
+                && role() != Role.HALTED
+                && state.bootstrap.isComplete()
+                && state.configurations.membership().hasWitnesses()
+                && !self().isWitness()
+                && state.configurations.membership().isVoter(self());
+    }
+
+    /** Sets whether any replica on this host {@linkplain #followsBesideWitness follows}. */
+    public void sharesLeadership(boolean now) {
+        state.env.sharesLeadership(now);
+    }
+
     /** Makes a leader send all entries at once for a while, starting with the next drain. */
     public void suspendDeferral() {
         roles.followers().forEach(Progress::suspendDeferral);

@@ -3,6 +3,8 @@ package dev.lockstep.raft.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RaftOptions;
 import java.time.Duration;
@@ -185,6 +187,104 @@ class BrokenLinkTest {
         assertThat(world.highestTerm() - term).isBetween(2L, 16L);
         pass(70);
         assertThat(world.workingLeader()).isZero();
+    }
+
+    private void isolate(int server) {
+        for (int other = 0; other < world.size; other++) {
+            cut(server, other);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"vvv", "vvvvv", "vvw"})
+    void unstablePreferredVoterLeadsAgainOnlyOnceItIsStable(String kinds) {
+        start(kinds);
+        prefer(0);
+        int outages = 0;
+        for (int i = 0; i < 20; i++) {
+            outages += world.workingLeader() == 0 ? 1 : 0;
+            isolate(0);
+            pass(5);
+            heal();
+            pass(5);
+        }
+        assertThat(outages).isEqualTo(2);
+        pass(5);
+        assertThat(world.workingLeader()).isZero();
+    }
+
+    @Test
+    void balancingSkipsAVoterThatFailedTwiceAsLeader() {
+        start("vvv");
+        NodeId unstable = NodeId.of("n1");
+        for (int failures = 1; failures <= 2; failures++) {
+            world.step(world.workingLeader(), new Event.Transfer(2, unstable));
+            pass(1);
+            isolate(0);
+            pass(5);
+            heal();
+            pass(5);
+            assertThat(world.core(world.workingLeader()).transferTargets().contains(unstable))
+                    .isEqualTo(failures == 1);
+        }
+        pass(6);
+        assertThat(world.core(world.workingLeader()).transferTargets()).contains(unstable);
+    }
+
+    @Test
+    void requestedTransfersAreNoSetbacks() {
+        start("vvv");
+        for (int i = 1; i <= 9; i++) {
+            world.step(world.workingLeader(), new Event.Transfer(i, NodeId.of("n" + (i % 3 + 1))));
+            pass(1);
+        }
+        assertThat(world.core(0).transferTargets()).hasSize(2);
+    }
+
+    @Test
+    void failedTransferIsRetriedEverLessOften() {
+        start("vvv");
+        int[] attempts = {0};
+        world.setLoss((from, to, message) -> message instanceof TimeoutNow && ++attempts[0] > 0);
+        prefer(1);
+        pass(100);
+        assertThat(attempts[0]).isEqualTo(3);
+    }
+
+    @Test
+    void absentMemberWhoseLinksReturnOneByOneCausesNoTransfer() {
+        start("vvv");
+        isolate(2);
+        pass(3);
+        heal();
+        cut(0, 2);
+        pass(3);
+        heal();
+        assertSettles(0, 0);
+    }
+
+    @Test
+    void memberThatNoLeaderCanSendEntriesToMovesLeadershipOnce() {
+        start("vvv");
+        // As with a wrong MTU, entries block a connection until it is replaced.
+        boolean[] blocked = {true, false, false};
+        int[] appends = {0, 0, 0};
+        world.setLoss(
+                (from, to, message) -> {
+                    if (to == 2 && message instanceof AppendEntries) {
+                        blocked[from] |= appends[from]++ > 0;
+                        return true;
+                    }
+                    return to == 2 && blocked[from];
+                });
+        for (int i = 0; i < 30; i++) {
+            pass(5);
+            for (int server = 0; server < 2; server++) {
+                blocked[server] = server == world.workingLeader();
+                world.step(server, new Event.Connected(NodeId.of("n3")));
+            }
+        }
+        assertThat(world.highestTerm() - term).isOne();
     }
 
     @Test

@@ -34,6 +34,7 @@ final class GraphWorld {
             new PriorityQueue<>(
                     Comparator.comparingLong(Flight::arrival).thenComparingLong(Flight::number));
     private long graph = -1;
+    private Loss loss = (from, to, message) -> false;
     private long now;
     private long flights;
 
@@ -77,6 +78,15 @@ final class GraphWorld {
     /** Bit {@code from * size + to} says whether messages pass that way. */
     void setGraph(long edges) {
         graph = edges;
+    }
+
+    /** Chooses messages to lose on links that work otherwise. */
+    interface Loss {
+        boolean drops(int from, int to, Message message);
+    }
+
+    void setLoss(Loss next) {
+        loss = next;
     }
 
     static boolean passes(long graph, int size, int from, int to) {
@@ -200,7 +210,9 @@ final class GraphWorld {
         public void send(Effect.Send effect) {
             int to = ids.stream().map(ReplicaId::node).toList().indexOf(effect.to().node());
             boolean unknown = kinds.charAt(to) == 'o' && effect.message() instanceof ReachProbe;
-            if (passes(graph, size, number, to) && !unknown) {
+            if (passes(graph, size, number, to)
+                    && !unknown
+                    && !loss.drops(number, to, effect.message())) {
                 network.add(
                         new Flight(now + LATENCY_NANOS, flights++, number, to, effect.message()));
             }

@@ -226,7 +226,7 @@ class HealthTest {
             leader.syncAll();
         }
         assertThat(leader.sent(TimeoutNow.class)).isEmpty();
-        for (int i = 0; i < 6; i++) { // includes the wait for probes, which these followers ignore
+        for (int i = 0; i < 22; i++) { // the new priority must last for two election timeouts
             heartbeats(leader, 1, higher, sick);
             leader.syncAll();
         }
@@ -257,6 +257,7 @@ class HealthTest {
         leader.syncAll();
         HeartbeatReply higher = new HeartbeatReply(5, 0, 0, 0, 70);
         long heartbeats = 2 * ELECTION_NANOS / HEARTBEAT_NANOS;
+        heartbeats(leader, 2, higher, higher); // the wait starts at the heartbeat after the report
         for (int i = 1; i < heartbeats; i++) {
             heartbeats(leader, 1, higher, higher);
             leader.syncAll();

@@ -7,9 +7,12 @@ import dev.lockstep.raft.core.progress.Successors;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.core.state.Outbox;
+import dev.lockstep.raft.core.state.TransferBackoff;
 import dev.lockstep.raft.model.NodeId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * voter reaches more members or has a higher priority. Disk speed, priority and balancing never
  * choose a voter that reaches fewer members, which would hand leadership back. The target must be
  * responsive, up to date and able to serve, so load that slows all replicas causes no transfer.
+ *
+ * <p>A stalled or drained leader leaves at once. Every other reason must last for the wait that
+ * {@link TransferBackoff} sets.
  */
 public final class LeaderTransferPolicy {
     /** The request id of automatic transfers. */
@@ -36,7 +42,20 @@ public final class LeaderTransferPolicy {
     private final ProgressTracker followers;
     private final Successors successors;
     private long nextStallTransferNanos;
-    private long nextPriorityTransferNanos;
+
+    /** The time, the commit index and the followers at this leader's election. */
+    private final long electedNanos;
+
+    private final long electedCommit;
+    private final List<Progress> electedFollowers;
+
+    /**
+     * Since when each voter has been the better leader without interruption. Null without a survey.
+     */
+    private @Nullable Map<NodeId, Long> betterSinceNanos;
+
+    /** The target of the voluntary transfer in progress. */
+    private @Nullable NodeId attempted;
 
     /** Null unless a member is missing or a transfer is being considered. */
     private @Nullable ReachSurvey reach;
@@ -53,9 +72,10 @@ public final class LeaderTransferPolicy {
         this.commits = commits;
         this.followers = followers;
         this.successors = new Successors(env, followers);
-        // A new leader waits, so two replicas that disagree cannot pass leadership back and forth.
         this.nextStallTransferNanos = env.now();
-        this.nextPriorityTransferNanos = env.now() + 2 * env.electionTimeoutNanos();
+        this.electedNanos = env.now();
+        this.electedCommit = commits.committed();
+        this.electedFollowers = followers.all();
     }
 
     /** Starts, continues or ends the survey of the voters' links. Called at each heartbeat. */
@@ -65,7 +85,10 @@ public final class LeaderTransferPolicy {
         List<Progress> all = followers.all();
         for (int i = 0; i < all.size(); i++) {
             Progress follower = all.get(i);
-            missing |= followers.isMissing(follower);
+            if (followers.isMissing(follower)) {
+                missing = true;
+                health.transfers.onMissing(follower.replica.node());
+            }
             considered |=
                     (follower.priority() > env.options().electionPriority() || health.disk.isSlow())
                             && followers.canLead(follower)
@@ -73,8 +96,36 @@ public final class LeaderTransferPolicy {
         }
         if (missing || considered || isSurveying()) {
             reach().onHeartbeat(considered);
+            followers.forEach(this::trackEvidence);
         } else {
             reach = null;
+            betterSinceNanos = null;
+        }
+    }
+
+    private void trackEvidence(Progress voter) {
+        if (betterSinceNanos == null) {
+            betterSinceNanos = new TreeMap<>();
+        }
+        boolean hasReason =
+                reach().reachesMore(voter)
+                        || ((health.disk.isSlow() || isPreferred(voter))
+                                && !reach().reachesLess(voter));
+        if (hasReason && followers.canLead(voter) && successors.canServe(voter)) {
+            betterSinceNanos.putIfAbsent(voter.replica.node(), env.now());
+        } else {
+            betterSinceNanos.remove(voter.replica.node());
+        }
+    }
+
+    /**
+     * Restarts the evidence that rests on the member's link, which has just worked or just broken.
+     */
+    public void onConnected(Progress member) {
+        for (Progress voter : followers) {
+            if (betterSinceNanos != null && (voter == member || reach().bridges(voter, member))) {
+                betterSinceNanos.remove(voter.replica.node());
+            }
         }
     }
 
@@ -101,47 +152,126 @@ public final class LeaderTransferPolicy {
         return reach;
     }
 
-    /** Returns the follower that should lead instead, or null. Called at each heartbeat. */
+    /**
+     * Returns the follower that should lead instead, or null. Called at each heartbeat unless a
+     * transfer is in progress.
+     */
     public @Nullable Progress successor() {
+        if (attempted != null) {
+            health.transfers.onSetback(attempted);
+            attempted = null;
+            betterSinceNanos = null;
+        }
         if (health.servesOnlyReads() && !followersCanCommit()) {
             return null;
         }
-        long timeout = env.electionTimeoutNanos();
-        boolean stalled = health.stalledNanos() >= timeout;
-        boolean leaving = stalled || health.isDraining();
-        Progress better = null;
-        if ((leaving || health.disk.isSlow()) && env.now() - nextStallTransferNanos >= 0) {
-            if (stalled) {
-                better = best(this::relievesStall);
-                better = better == null ? drainedSuccessor() : better;
-            } else {
-                better =
-                        best(
-                                each ->
-                                        keepsUp(each)
-                                                && (leaving
-                                                        || (isMuchFaster(each)
-                                                                && reachesEnough(each))));
-            }
-            nextStallTransferNanos =
-                    better == null ? nextStallTransferNanos : env.now() + 2 * timeout;
+        boolean stalled = health.stalledNanos() >= env.electionTimeoutNanos();
+        if (stalled || health.isDraining()) {
+            return urgentSuccessor(stalled);
         }
-        if (better == null && !leaving && env.now() - nextPriorityTransferNanos >= 0) {
-            better = bestConnected();
-            if (better != null) {
-                health.holdPriority();
-            } else {
-                better = best(each -> isPreferred(each) && reachesEnough(each));
+        Progress better = reach == null ? null : voluntarySuccessor();
+        if (better != null) {
+            attempted = better.replica.node();
+            // A voter of lower priority is meant to hand leadership back.
+            if (better.priority() >= env.options().electionPriority()) {
+                health.transfers.expectLeader(attempted);
             }
-            nextPriorityTransferNanos =
-                    better == null ? nextPriorityTransferNanos : env.now() + 4 * timeout;
         }
         return better;
     }
 
+    /** The interval between attempts does not grow, because this leader must not stay. */
+    private @Nullable Progress urgentSuccessor(boolean stalled) {
+        if (env.now() - nextStallTransferNanos < 0 || (stalled && isStallShared())) {
+            return null;
+        }
+        Predicate<Progress> fit = stalled ? this::relievesStall : this::keepsUp;
+        Progress better = best(fit.and(this::isStable));
+        better = better == null ? best(fit) : better;
+        better = better == null && stalled ? drainedSuccessor() : better;
+        if (better != null) {
+            nextStallTransferNanos = env.now() + health.transfers.firstNanos();
+        }
+        return better;
+    }
+
+    /**
+     * Returns whether writes here are usually slow, and a successor would wait for one too. A disk
+     * that may be hung is left anyway.
+     */
+    private boolean isStallShared() {
+        return !health.isDraining()
+                && !successors.isHealthy(health.disk.latencyNanos() / NANOS_PER_MILLI)
+                && health.acknowledgedStallNanos() < env.electionTimeoutNanos()
+                && health.stalledNanos() < health.transfers.secondNanos()
+                && !hasFasterQuorum(health.stalledNanos());
+    }
+
+    /**
+     * Without a quorum of faster disks, a transfer costs a slow election and speeds up no commit.
+     */
+    private boolean hasFasterQuorum(long ownNanos) {
+        Predicate<Progress> faster =
+                each ->
+                        !followers.isMissing(each)
+                                && ownNanos > ALIKE_RATIO * each.latency.highNanos(env.now());
+        return followers.reached(0, each -> faster.test(each) ? 1 : 0) > 0;
+    }
+
+    private @Nullable Progress voluntarySuccessor() {
+        Progress better = bestConnected();
+        return better != null
+                ? better
+                : best(
+                        each ->
+                                (isPreferred(each) || (health.disk.isSlow() && isMuchFaster(each)))
+                                        && reachesEnough(each)
+                                        && hasWaited(each, 0));
+    }
+
+    /** Returns whether the voter has been the better leader for its wait, and can take over now. */
+    private boolean hasWaited(Progress voter, long extraNanos) {
+        NodeId node = voter.replica.node();
+        Long since = betterSinceNanos == null ? null : betterSinceNanos.get(node);
+        return since != null
+                && env.now() - since >= health.transfers.waitNanos(node) + extraNanos
+                && env.now() - voter.heardNanos()
+                        <= env.slowdown() * env.heartbeatNanos() + env.heartbeatNanos()
+                && keepsUp(voter);
+    }
+
+    /** Returns what to add to the wait of a voter that reaches members that the leader misses. */
+    private long linkDelayNanos(Progress voter) {
+        TransferBackoff rule = health.transfers;
+        long delay = rule.longestNanos();
+        for (Progress member : followers) {
+            if (reach().bridges(voter, member) && !failedToCatchUp(member)) {
+                // The links of a member that was absent return one by one, as their retries back
+                // off.
+                long recovery = rule.recoveryNanos(reach().absenceNanos(member));
+                delay = Math.min(delay, Math.min(recovery, rule.secondNanos()));
+            }
+        }
+        // The silence that made the member missing is part of the evidence.
+        return delay + env.stretchedTimeoutNanos() - rule.firstNanos();
+    }
+
+    /**
+     * Returns whether the last change of leader did not help a missing member: it responded, but
+     * never caught up. A path that loses only large packets looks intact until it carries entries.
+     */
+    private boolean failedToCatchUp(Progress member) {
+        return member.heardNanos() > electedNanos
+                && member.match() <= electedCommit
+                && electedFollowers.contains(member);
+    }
+
+    private boolean isStable(Progress follower) {
+        return !health.transfers.isWaiting(follower.replica.node());
+    }
+
     private boolean isPreferred(Progress follower) {
-        int own = env.options().electionPriority();
-        return follower.priority() > own && keepsUp(follower) && !isSlower(follower);
+        return follower.priority() > env.options().electionPriority() && !isSlower(follower);
     }
 
     /** Returns the voter that reaches the most members, if those are more than the leader's. */
@@ -150,7 +280,8 @@ public final class LeaderTransferPolicy {
         if (survey == null) {
             return null;
         }
-        Predicate<Progress> ahead = each -> survey.reachesMore(each) && keepsUp(each);
+        Predicate<Progress> ahead =
+                each -> survey.reachesMore(each) && hasWaited(each, linkDelayNanos(each));
         Progress best = best(ahead);
         for (Progress more = best; more != null; ) {
             best = more;
@@ -195,6 +326,7 @@ public final class LeaderTransferPolicy {
             if (followers.canLead(follower)
                     && keepsUp(follower)
                     && !isSlower(follower)
+                    && isStable(follower)
                     && successors.canServe(follower)
                     && (reach == null || !reach.reachesLess(follower))
                     && follower.priority() == env.options().electionPriority()) {
@@ -252,8 +384,9 @@ public final class LeaderTransferPolicy {
 
     /** Needs a recent write: an idle follower's disk may have become slow too. */
     private boolean isMuchFaster(Progress follower) {
-        return follower.latency.isMeasuredSince(env.now() - 2 * env.electionTimeoutNanos())
-                && 2 * ALIKE_RATIO * latencyNanos(follower) <= health.disk.latencyNanos();
+        return follower.latency.isMeasuredSince(env.now() - health.transfers.firstNanos())
+                && 2 * ALIKE_RATIO * latencyNanos(follower) <= health.disk.latencyNanos()
+                && hasFasterQuorum(health.disk.latencyNanos());
     }
 
     /**

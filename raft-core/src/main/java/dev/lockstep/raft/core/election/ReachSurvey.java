@@ -29,8 +29,10 @@ final class ReachSurvey {
     /** When a response last arrived, by the node that delivered it and the one that responded. */
     private final Map<NodeId, Map<NodeId, Long>> respondedNanos = new TreeMap<>();
 
-    /** Since when each voter has reached more than the leader, without interruption. */
-    private final Map<NodeId, Long> aheadSinceNanos = new TreeMap<>();
+    /** The latest period in which each missing member responded through no voter either. */
+    private final Map<NodeId, Absence> absences = new TreeMap<>();
+
+    private record Absence(long fromNanos, long toNanos) {}
 
     private long nextRoundNanos;
 
@@ -64,13 +66,7 @@ final class ReachSurvey {
      * @param everyLink whether a transfer for another reason awaits the result
      */
     void onHeartbeat(boolean everyLink) {
-        for (Progress voter : followers) {
-            if (followers.canLead(voter) && advantage(voter, true) > 0) {
-                aheadSinceNanos.putIfAbsent(voter.replica.node(), env.now());
-            } else {
-                aheadSinceNanos.remove(voter.replica.node());
-            }
-        }
+        followers.forEach(this::trackAbsence);
         if (env.now() - nextRoundNanos < 0) {
             return;
         }
@@ -82,6 +78,17 @@ final class ReachSurvey {
             if (followers.isMember(member) && (full || followers.isMissing(member))) {
                 probe(member);
             }
+        }
+    }
+
+    private void trackAbsence(Progress member) {
+        NodeId node = member.replica.node();
+        if (!followers.isMissing(member)) {
+            absences.remove(node);
+        } else if (followers.all().stream().noneMatch(via -> responds(via, member))) {
+            Absence known = absences.get(node);
+            absences.put(
+                    node, new Absence(known == null ? env.now() : known.fromNanos(), env.now()));
         }
     }
 
@@ -100,10 +107,19 @@ final class ReachSurvey {
                 .put(member, env.now());
     }
 
-    /** Returns whether the voter has reached more than the leader for an election timeout. */
+    /** Returns how long a missing member was out of every voter's reach. */
+    long absenceNanos(Progress member) {
+        Absence absence = absences.get(member.replica.node());
+        return absence == null ? 0 : absence.toNanos() - absence.fromNanos();
+    }
+
     boolean reachesMore(Progress voter) {
-        Long since = aheadSinceNanos.get(voter.replica.node());
-        return since != null && env.now() - since >= env.stretchedTimeoutNanos();
+        return advantage(voter, true) > 0;
+    }
+
+    /** Returns whether the voter reaches a member that the leader does not. */
+    boolean bridges(Progress voter, Progress member) {
+        return isMissed(member) && responds(voter, member);
     }
 
     /** Returns whether the voter is known to reach less than the leader. */
@@ -138,7 +154,7 @@ final class ReachSurvey {
     }
 
     private boolean reachesMissed(Progress voter) {
-        return followers.all().stream().anyMatch(each -> isMissed(each) && responds(voter, each));
+        return followers.all().stream().anyMatch(each -> bridges(voter, each));
     }
 
     /** A member that responds only to probes would ignore the next leader too. */

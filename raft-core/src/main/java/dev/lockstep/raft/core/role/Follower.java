@@ -364,14 +364,16 @@ public final class Follower extends RoleState {
         }
         state.knownLeader.cutOff(heartbeat.cutOff());
         appends.commitTo(heartbeat.commit());
+        // A promise would keep a witness from voting for the site to which its leader yields.
+        boolean freed = heartbeat.cutOff() && state.env.self().isWitness();
         state.outbox.send(
                 from,
                 new HeartbeatReply(
                         state.terms.current(),
                         heartbeat.round(),
-                        state.promises.give(),
+                        freed ? 0 : state.promises.give(),
                         state.health.reportedStallMillis(),
-                        state.health.reportPriority()));
+                        state.env.options().electionPriority()));
     }
 
     // ---- quiescence ----
@@ -398,7 +400,6 @@ public final class Follower extends RoleState {
                 && state.disk.durableIndex() == last.index()
                 && state.terms.isDurable()
                 && state.health.isIdle()
-                && !state.health.holdsPriority()
                 && state.snapshotsAreIdle()
                 && !state.knownLeader.isCutOff()
                 && !state.corrupt.exist()

@@ -5,6 +5,7 @@ import dev.lockstep.raft.core.divergence.Standing;
 import dev.lockstep.raft.core.divergence.StateComparison;
 import dev.lockstep.raft.core.election.LeaderTransfer;
 import dev.lockstep.raft.core.election.LeaderTransferPolicy;
+import dev.lockstep.raft.core.election.SiteTiebreak;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Refusal;
@@ -79,6 +80,9 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
 
     private @Nullable LeaderTransfer transfer;
     private @Nullable StateComparison comparison;
+
+    /** Null unless another site could take over with the help of a witness. */
+    private @Nullable SiteTiebreak tiebreak;
 
     /** The index of the latest urgent comparison, or 0. */
     private long urgentComparisonIndex;
@@ -251,6 +255,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
                 && state.snapshotsAreIdle()
                 && isIdle()
                 && !transferPolicy.isSurveying()
+                && !isYielding()
                 && followers.areSettled();
     }
 
@@ -280,6 +285,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
                 follower.tryAgain();
             }
         }
+        updateTiebreak();
         transferPolicy.survey();
         if (transfer == null) {
             Progress successor = transferPolicy.successor();
@@ -303,6 +309,23 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         reconfiguration.onHeartbeat();
     }
 
+    private void updateTiebreak() {
+        if (!state.env.sharesLeadership()
+                || !state.configurations.membership().hasWitnesses()
+                || witnesses.areNeeded()) {
+            tiebreak = null;
+            return;
+        }
+        if (tiebreak == null) {
+            tiebreak = new SiteTiebreak(state.env, state.outbox, state.health.transfers, followers);
+        }
+        tiebreak.onHeartbeat();
+    }
+
+    private boolean isYielding() {
+        return tiebreak != null && tiebreak.isYielding();
+    }
+
     /** Sheds load from overloaded hosts, but stays within the timeout of a healthy follower. */
     private long heartbeatIntervalNanos() {
         long interval = state.env.heartbeatNanos();
@@ -322,7 +345,9 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     /** Sends heartbeats, except where {@link Progress#omitHeartbeat} finds one redundant. */
     private void sendHeartbeats(long omitAfterIndex) {
         leases.sent();
-        boolean cutOff = followers.silenceNanos() >= state.env.stretchedTimeoutNanos() / 2;
+        boolean cutOff =
+                (tiebreak != null && tiebreak.freesVotes())
+                        || followers.silenceNanos() >= state.env.stretchedTimeoutNanos() / 2;
         if (cutOff) {
             cutOffNanos = state.env.now();
         }
@@ -460,7 +485,11 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     public void onReachProbe(ReplicaId from, ReachProbe probe) {
         Progress follower = followers.of(from);
         if (follower != null && probe.response()) {
-            transferPolicy.onProbeResponse(follower, probe.member());
+            if (!from.isWitness() || from.node().equals(probe.member())) {
+                transferPolicy.onProbeResponse(follower, probe.member());
+            } else if (tiebreak != null) {
+                tiebreak.onResponse(probe.member());
+            }
         }
     }
 
@@ -662,6 +691,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         for (Progress follower : followers) {
             if (follower.replica.node().equals(peer)) {
                 follower.connected();
+                transferPolicy.onConnected(follower);
             }
         }
     }
@@ -709,7 +739,9 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
             sendHeartbeats(Progress.OMIT_NONE);
         }
         readHandler.completeReads(); // a new membership may need fewer responses
-        witnesses.updateLimit();
+        if (!isYielding()) {
+            witnesses.updateLimit();
+        }
         if (state.env.mayDeferAppends() && isIdle() && !witnesses.areNeeded() && !awaitsDisk()) {
             replicator.replicateToQuorum();
         } else {

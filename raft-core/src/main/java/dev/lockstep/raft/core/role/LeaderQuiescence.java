@@ -92,9 +92,12 @@ public final class LeaderQuiescence {
             if (message instanceof FoundingState reply) {
                 return !reply.answer() || reply.founding() != null; // else the host lacks the group
             }
+            if (message instanceof ReachProbe probe) {
+                // A witness relays probes only for a leader that does not hear this replica.
+                return received.from().isWitness() && !probe.response();
+            }
             return !(message instanceof HeartbeatReply
                     || message instanceof AppendAccepted
-                    || message instanceof ReachProbe
                     || message instanceof RequestSleep
                     || message instanceof SleepReply);
         }

@@ -101,9 +101,11 @@ public final class RoleManager implements RoleTransitions, SnapshotRole {
 
     @Override
     public void announceRole() {
-        state.outbox.add(
-                new Effect.RoleChanged(
-                        current.role(), state.terms.current(), state.knownLeader.replica()));
+        ReplicaId leader = state.knownLeader.replica();
+        if (leader != null) {
+            state.health.transfers.onLeader(leader.node());
+        }
+        state.outbox.add(new Effect.RoleChanged(current.role(), state.terms.current(), leader));
     }
 
     @Override

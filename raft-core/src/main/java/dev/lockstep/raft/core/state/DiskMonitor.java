@@ -8,14 +8,9 @@ public final class DiskMonitor {
     /** Writes must have been slow for this many election timeouts, and this many samples. */
     private static final int PERSISTENCE = 5;
 
-    /**
-     * The election timeouts for which a slow disk is still reported. A disk that is slow only under
-     * load would otherwise regain leadership in every pause.
-     */
-    private static final int REPORTED_TIMEOUTS = 30;
-
     final StallTimer stall = new StallTimer();
     private final Environment env;
+    private final TransferBackoff transfers;
     private final WriteLatency latency = new WriteLatency();
     private long started;
     private long completed;
@@ -27,7 +22,8 @@ public final class DiskMonitor {
     private long reportedNanos;
     private long reportedUntilNanos = Long.MIN_VALUE;
 
-    DiskMonitor(Environment env) {
+    DiskMonitor(Environment env, TransferBackoff transfers) {
+        this.transfers = transfers;
         this.env = env;
     }
 
@@ -50,7 +46,8 @@ public final class DiskMonitor {
         }
         if (isSlow()) {
             reportedNanos = latency.lowNanos();
-            reportedUntilNanos = nowNanos + REPORTED_TIMEOUTS * env.electionTimeoutNanos();
+            // A disk that is slow only under load must not regain leadership in every pause.
+            reportedUntilNanos = nowNanos + transfers.recoveryNanos(nowNanos - slowSinceNanos);
         }
     }
 

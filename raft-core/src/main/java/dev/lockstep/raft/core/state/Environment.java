@@ -30,6 +30,7 @@ public final class Environment {
     private long logMillis;
     private int slowdown = 1;
     private boolean mayDeferAppends;
+    private boolean sharesLeadership;
 
     public Environment(RecoveredReplica recovered, RaftOptions options, long seed, long nowNanos) {
         this.self = recovered.id();
@@ -76,6 +77,17 @@ public final class Environment {
 
     public void mayDeferAppends(boolean allowed) {
         mayDeferAppends = allowed;
+    }
+
+    /**
+     * Returns whether this host is a full voter of a group with a witness that it does not lead.
+     */
+    public boolean sharesLeadership() {
+        return sharesLeadership;
+    }
+
+    public void sharesLeadership(boolean now) {
+        sharesLeadership = now;
     }
 
     public SplittableRandom random() {

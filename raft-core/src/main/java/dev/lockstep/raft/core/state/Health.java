@@ -1,7 +1,5 @@
 package dev.lockstep.raft.core.state;
 
-import org.jspecify.annotations.Nullable;
-
 /**
  * Tracks stalls of this replica's disk and state machine. A heartbeat proves only that a thread is
  * running, so every response also reports the current stall. A full disk counts as stalled for at
@@ -26,9 +24,7 @@ public final class Health {
 
     private boolean draining;
 
-    /** Null until a link has cost this replica its leadership, to keep idle groups small. */
-    private @Nullable PriorityHold hold;
-
+    public final TransferBackoff transfers;
     public final DiskMonitor disk;
     public final StallTimer machine = new StallTimer();
 
@@ -44,7 +40,8 @@ public final class Health {
     public Health(Environment env) {
         this.env = env;
         this.readiness = new Readiness(env);
-        this.disk = new DiskMonitor(env);
+        this.transfers = new TransferBackoff(env);
+        this.disk = new DiskMonitor(env, transfers);
         this.elections = new ElectionBackoff(env);
     }
 
@@ -78,27 +75,6 @@ public final class Health {
     /** Returns whether this replica should lead only if no other can. */
     public boolean isDraining() {
         return draining;
-    }
-
-    /** Suspends the election priority, because another voter reaches more members. */
-    public void holdPriority() {
-        if (hold == null) {
-            hold = new PriorityHold();
-        }
-        hold.start(env.now(), env.electionTimeoutNanos());
-    }
-
-    /** Returns whether the leader has yet to be told the configured priority again. */
-    public boolean holdsPriority() {
-        return hold != null && hold.isActive();
-    }
-
-    /** Returns the priority for a heartbeat response, and ends a hold that has expired. */
-    public int reportPriority() {
-        if (hold != null) {
-            hold.endIfDue(env.now());
-        }
-        return holdsPriority() ? 0 : env.options().electionPriority();
     }
 
     /** Returns the stall to report in a heartbeat response. */

@@ -38,6 +38,9 @@ public final class CoreDriver implements OptionsSource {
     private RaftOptions options;
     private boolean closed;
 
+    /** Whether {@link SharedAccounts#followersBesideWitness} counts this replica. */
+    private boolean counted;
+
     /** Whether an event other than a write has occurred since the last {@link Housekeeping}. */
     private boolean isTickDue = true;
 
@@ -105,6 +108,14 @@ public final class CoreDriver implements OptionsSource {
     public void close() {
         closed = true;
         quiescence.unregister();
+        updateFollowerCount();
+    }
+
+    private void updateFollowerCount() {
+        if (counted != (!closed && core.followsBesideWitness())) {
+            counted = !counted;
+            loop.shared().followersBesideWitness().addAndGet(counted ? 1 : -1);
+        }
     }
 
     // ---- events ----
@@ -135,7 +146,9 @@ public final class CoreDriver implements OptionsSource {
                 isTickDue |= !announced.matches(core);
             } else {
                 isTickDue = true;
+                core.sharesLeadership(loop.shared().followersBesideWitness().get() > 0);
                 stepWithTimers(now, clockWallMillis, logMillis, event);
+                updateFollowerCount();
             }
         } catch (Throwable e) {
             haltOnBug(e);
