@@ -150,14 +150,15 @@ final class Call {
 
     /**
      * Returns whether a command that a host has refused as overloaded should fail instead of being
-     * sent again. An attempt in the last quarter of the timeout is likely to be in flight at the
+     * sent again. An attempt in the last tenth of the timeout is likely to be in flight at the
      * deadline, which would turn a definite refusal into an unknown outcome.
      */
     boolean isTooLateToRetry(Duration timeout, LongSupplier nanoTime) {
         return lastFailure instanceof Overloaded
                 && isProposal()
                 && !mayHaveRun
-                && nanoTime.getAsLong() - startNanos > timeout.toNanos() / 4 * 3;
+                && nanoTime.getAsLong() - startNanos
+                        > timeout.toNanos() - CallWindow.shortWaitNanos(timeout);
     }
 
     /** Converts the failure of the last attempt into that of the whole call. */

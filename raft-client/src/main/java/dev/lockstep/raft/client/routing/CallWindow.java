@@ -9,20 +9,19 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A host admits a call by its own timeout, counted from the call's arrival. It knows neither the
  * client's timeout nor how long the call has waited here. A call is therefore sent only if the
- * calls in flight are expected to take at most half of its remaining time. Otherwise it stays here,
- * where it can still fail with a definite outcome.
+ * calls in flight are expected to take at most a third of its remaining time. Otherwise it stays
+ * here, where it can still fail with a definite outcome.
  *
- * <p>The expectation only holds calls back. A call is refused for the time that it has actually
- * waited, so a wrong expectation costs a round trip and the next response corrects it. Confined to
- * the event loop.
+ * <p>That expectation only holds calls back, so a wrong one costs a round trip. A held call is
+ * refused once another client's share of the queue would make it late. Two kinds of delay are not a
+ * queue, and predict nothing: a pause, in which no call is answered, and the time of a call that a
+ * later one has overtaken. Confined to the event loop.
  */
 final class CallWindow {
     static final int MAX_CALLS = 2048;
 
-    /** A burst starts with this many calls, and then grows by {@link #GROWTH} per round trip. */
+    /** A burst starts with this many calls, and reaches the maximum when they are answered. */
     private static final int FIRST_CALLS = 256;
-
-    private static final int GROWTH = 8;
 
     /** This many new calls are always sent, so that one slow call does not hold up the others. */
     private static final int MIN_CALLS = 8;
@@ -31,15 +30,15 @@ final class CallWindow {
 
     private final long timeoutNanos;
 
-    /** The longest wait that a burst may cause. */
-    private final long burstWaitNanos;
-
     /** The longest wait under sustained overload. */
     private final long shortWaitNanos;
 
     private int inFlight;
 
-    /** The shortest response time of this host, which is taken to involve no queue. */
+    /** The shortest response time of this host. */
+    private long roundTripNanos = UNKNOWN;
+
+    /** The part of a response time that the calls in flight do not cause. */
     private long latencyNanos = UNKNOWN;
 
     /** The time that each call in flight added to the latest response. */
@@ -48,14 +47,30 @@ final class CallWindow {
     /** The calls that were in flight with the one that was last answered. */
     private int depth;
 
+    /** When the call that was last answered was made, sent and answered. */
+    private long lastStartNanos;
+
+    private long lastSentNanos;
+    private long lastAnsweredNanos;
+
+    /** The longest time without a response, as far as it still delays calls. */
+    private long pauseNanos;
+
     private boolean overloaded;
     private long refusedNanos;
     private @Nullable Overloaded refusal;
 
-    CallWindow(Duration timeout) {
+    CallWindow(Duration timeout, long nowNanos) {
         timeoutNanos = timeout.toNanos();
-        burstWaitNanos = timeoutNanos / 4 * 3;
-        shortWaitNanos = timeoutNanos / 10;
+        shortWaitNanos = shortWaitNanos(timeout);
+        lastStartNanos = nowNanos;
+        lastSentNanos = nowNanos;
+        lastAnsweredNanos = nowNanos;
+    }
+
+    /** Returns the time that counts as short in relation to a timeout. */
+    static long shortWaitNanos(Duration timeout) {
+        return timeout.toNanos() / 10;
     }
 
     /** Returns whether a call may be sent now. */
@@ -64,15 +79,34 @@ final class CallWindow {
         if (inFlight == 0 || (inFlight < MIN_CALLS && waitedNanos < shortWaitNanos)) {
             return true;
         }
-        if (inFlight >= Math.min(MAX_CALLS, Math.max(FIRST_CALLS, GROWTH * depth))) {
+        // A backlog starts slowly, because other clients may release theirs at the same moment.
+        boolean delayed = waitedNanos >= shortWaitNanos;
+        int firstCalls = delayed || overloaded ? MIN_CALLS : FIRST_CALLS;
+        if (inFlight
+                >= Math.min(MAX_CALLS, Math.max(firstCalls, depth * MAX_CALLS / FIRST_CALLS))) {
             return false;
         }
-        if (latencyNanos == UNKNOWN || !call.canBeRefused()) {
+        if (roundTripNanos == UNKNOWN || !call.canBeRefused()) {
             return true;
         }
-        // The smaller share keeps the host's queue short enough for other clients to send.
-        long shareNanos = (timeoutNanos - waitedNanos - latencyNanos) / (overloaded ? 3 : 2);
-        return costNanos * inFlight <= shareNanos;
+        long remainingNanos = timeoutNanos - waitedNanos - latencyNanos;
+        if (delayed && ifLong(pauseNanos) > 0 && !overloaded) {
+            // A share of the remaining time would starve the client that is furthest behind.
+            // Instead, each client catches up by the same time per round trip.
+            return call.startNanos - lastStartNanos < roundTripNanos + shareNanos(shortWaitNanos)
+                    && costNanos * inFlight <= remainingNanos;
+        }
+        return costNanos * inFlight <= shareNanos(remainingNanos);
+    }
+
+    /** Returns the part of a time that one client may fill, so that others can still send. */
+    private static long shareNanos(long nanos) {
+        return nanos / 3;
+    }
+
+    /** Returns a time without responses, or 0 if another client's share could explain it. */
+    private long ifLong(long gapNanos) {
+        return gapNanos > shareNanos(timeoutNanos) ? gapNanos : 0;
     }
 
     /**
@@ -87,16 +121,37 @@ final class CallWindow {
         if (!call.canBeRefused() || waitedNanos <= shortWaitNanos) {
             return false;
         }
-        // The host's queue may hold the calls of others, which holding ours back does not shorten.
-        long queueNanos = Math.min(costNanos * depth, timeoutNanos / 4);
-        return overloaded
-                || ((held || call.lastFailure instanceof Overloaded)
-                        && waitedNanos + queueNanos > burstWaitNanos);
+        if (overloaded) {
+            return true;
+        }
+        long pausedNanos = ifLong(pauseOf(call, nowNanos));
+        long queueNanos =
+                lastAnsweredNanos - lastSentNanos - Math.max(pausedNanos, ifLong(pauseNanos));
+        // A queue beyond our share holds the calls of others, which holding ours does not shorten.
+        long othersNanos = queueNanos - shareNanos(timeoutNanos - (lastSentNanos - lastStartNanos));
+        // Another client may add its share at any moment, but no more than a full window.
+        long reserveNanos =
+                Math.min(
+                        shareNanos(timeoutNanos - pausedNanos),
+                        shortWaitNanos + costNanos * MAX_CALLS);
+        return (held || call.lastFailure instanceof Overloaded)
+                && waitedNanos + Math.max(0, othersNanos) >= timeoutNanos - reserveNanos;
     }
 
-    /** Shortens the wait until refusals, by this client or the host, have stopped. */
+    /** Returns how much of a call's age is explained by a pause, which may still last. */
+    private long pauseOf(Call call, long nowNanos) {
+        // A call that is sent again may have spent more of the pause than the one last answered.
+        long earlierNanos = Math.max(0, lastStartNanos - call.startNanos);
+        long gapNanos = nowNanos - lastAnsweredNanos;
+        return Math.min(nowNanos - call.startNanos, Math.max(pauseNanos + earlierNanos, gapNanos));
+    }
+
+    /**
+     * Shortens the wait until refusals, by this client or the host, have stopped. A refusal during
+     * a pause says nothing about the load, so it does not start that.
+     */
     void refused(long nowNanos) {
-        overloaded = true;
+        overloaded |= nowNanos - lastAnsweredNanos < shortWaitNanos;
         refusedNanos = nowNanos;
     }
 
@@ -130,9 +185,24 @@ final class CallWindow {
 
     /** Learns from an attempt that has succeeded, or was still in flight at its deadline. */
     void measure(Call call, long nowNanos) {
-        long responseNanos = nowNanos - call.sentNanos;
-        latencyNanos = Math.min(latencyNanos, responseNanos);
+        // An attempt that was sent shortly before its deadline must not count as a quick one.
+        boolean expired = nowNanos - call.startNanos >= timeoutNanos;
+        long responseNanos = expired ? timeoutNanos : nowNanos - call.sentNanos;
+        if (call.sentNanos - lastSentNanos < 0) {
+            if (lastAnsweredNanos - lastSentNanos < shortWaitNanos) {
+                latencyNanos = responseNanos; // a quick call has overtaken it, so it met no queue
+            }
+            return;
+        }
+        pauseNanos = expired ? 0 : pauseOf(call, nowNanos);
+        lastStartNanos = call.startNanos;
+        lastSentNanos = call.sentNanos;
+        lastAnsweredNanos = nowNanos;
+        // Queries may run concurrently, so one that is slow by itself need not delay the next.
+        boolean alone = call.depth == 1 && call.isReadOnly() && !overloaded;
+        latencyNanos = alone ? responseNanos : Math.min(latencyNanos, responseNanos);
         costNanos = (responseNanos - latencyNanos) / call.depth;
+        roundTripNanos = Math.min(roundTripNanos, responseNanos);
         depth = call.depth;
         refusal = null;
     }
@@ -143,8 +213,10 @@ final class CallWindow {
 
     /** Forgets the measurements of the former host. */
     void hostChanged() {
+        roundTripNanos = UNKNOWN;
         latencyNanos = UNKNOWN;
         costNanos = 0;
         depth = 0;
+        lastSentNanos = lastAnsweredNanos;
     }
 }

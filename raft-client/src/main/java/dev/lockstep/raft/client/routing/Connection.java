@@ -23,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -51,12 +52,15 @@ final class Connection extends FrameHandler {
 
     private static final long TRAFFIC_HALF_LIFE_MILLIS = 5000;
 
+    /** A request in flight. An ordered command outside a session cannot be sent again. */
+    private record Pending(Consumer<Response> handler, boolean unrepeatable) {}
+
     private final Address address;
     private final ClientSettings settings;
     private final NetworkLoop loop;
     private final Consumer<Address> referrals;
     private final Consumer<List<Address>> alternatives;
-    private final Map<Long, Consumer<Response>> pending = new LinkedHashMap<>();
+    private final Map<Long, Pending> pending = new LinkedHashMap<>();
     private final Map<Long, Request> beforeHandshake = new LinkedHashMap<>();
     private Response.@Nullable Welcome welcome;
     private boolean ready;
@@ -91,8 +95,19 @@ final class Connection extends FrameHandler {
         return ready;
     }
 
+    /** Returns whether nothing more can be sent. Responses to commands may still arrive. */
     boolean isClosed() {
         return closed;
+    }
+
+    /** Returns whether the connection is closed and awaits no response. */
+    boolean isFinished() {
+        return closed && pending.isEmpty();
+    }
+
+    /** Returns whether the host has sent nothing for a whole interval between pings. */
+    boolean isSilent() {
+        return silentMillis >= PING_MILLIS;
     }
 
     boolean isWritable() {
@@ -174,7 +189,11 @@ final class Connection extends FrameHandler {
         assert !closed : "sending on the closed connection to " + address;
         long id = ++lastId;
         unusedMillis = 0;
-        pending.put(id, handler);
+        pending.put(
+                id,
+                new Pending(
+                        handler,
+                        request instanceof Request.Propose command && !command.isUrgent()));
         if (ready) {
             write(id, request);
         } else {
@@ -188,6 +207,13 @@ final class Connection extends FrameHandler {
         pending.remove(id);
         if (beforeHandshake.remove(id) == null && cancelOnHost) {
             write(id, new Request.Cancel());
+        }
+        disconnectIfFinished();
+    }
+
+    private void disconnectIfFinished() {
+        if (isFinished()) {
+            disconnect();
         }
     }
 
@@ -223,9 +249,10 @@ final class Connection extends FrameHandler {
         recordProgress();
         Response response = Response.read(body);
         if (ready) {
-            Consumer<Response> handler = pending.remove(id);
-            if (handler != null) {
-                handler.accept(response);
+            Pending request = pending.remove(id);
+            if (request != null) {
+                request.handler.accept(response);
+                disconnectIfFinished();
             } else if (response instanceof Response.View view) {
                 view.members().forEach(referrals);
             } else if (id == 0 && response instanceof Response.Failure closing) {
@@ -299,13 +326,7 @@ final class Connection extends FrameHandler {
         }
         unusedMillis = pending.isEmpty() ? unusedMillis + elapsedMillis : 0;
         if (silentMillis >= SILENCE_MILLIS) {
-            close(
-                    "no response for "
-                            + SILENCE_MILLIS
-                            + " ms"
-                            + (ready
-                                    ? ""
-                                    : ". Check that this is a client port, and that both ends or neither use TLS"));
+            closeAsSilent();
         } else if (unusedMillis >= UNUSED_MILLIS) {
             close("it is unused");
         } else if (ready && sincePingMillis >= PING_MILLIS) {
@@ -342,27 +363,49 @@ final class Connection extends FrameHandler {
                         "cannot use " + address + ": " + LogText.escape(reason)));
     }
 
+    /**
+     * Fails the requests that another connection can repeat. The socket stays open for the others
+     * until they are answered or withdrawn, because the host or the network may only have paused.
+     */
+    private void closeAsSilent() {
+        String reason = "no response for " + SILENCE_MILLIS + " ms";
+        if (ready) {
+            fail(failure(reason), request -> !request.unrepeatable);
+        } else {
+            close(
+                    reason
+                            + ". Check that this is a client port, and that both ends or neither use TLS");
+        }
+    }
+
     void close(String reason) {
+        fail(failure(reason));
+    }
+
+    private RaftException failure(String reason) {
         String message = "the connection to " + address + " failed: " + LogText.escape(reason);
-        fail(
-                ready
-                        ? new OutcomeUnknown(message + "; commands in flight may have taken effect")
-                        : new NotDone(NotDone.Reason.NO_LEADER, message));
+        return ready
+                ? new OutcomeUnknown(message + "; commands in flight may have taken effect")
+                : new NotDone(NotDone.Reason.NO_LEADER, message);
     }
 
     private void fail(RaftException cause) {
-        if (closed) {
+        fail(cause, request -> true);
+    }
+
+    private void fail(RaftException cause, Predicate<Pending> affected) {
+        if (isFinished()) {
             return;
         }
         closed = true;
         ClientRuntime.LOG.debug("{}", cause.getMessage());
-        disconnect();
         for (Long id : List.copyOf(pending.keySet())) {
-            Consumer<Response> handler =
-                    pending.remove(id); // an earlier handler may have withdrawn it
-            if (handler != null) {
-                handler.accept(new Response.Failure(cause));
+            Pending request = pending.get(id); // an earlier handler may have withdrawn it
+            if (request != null && affected.test(request)) {
+                pending.remove(id);
+                request.handler.accept(new Response.Failure(cause));
             }
         }
+        disconnectIfFinished();
     }
 }

@@ -11,10 +11,12 @@ import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.SessionExpired;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,8 +42,8 @@ final class GroupCalls implements Router.Listener {
 
     private final Set<Call> awaitingEvents = new LinkedHashSet<>();
 
-    /** The calls, other than proposals, that wait for {@link #readWindow}. */
-    private final Set<Call> waiting = new LinkedHashSet<>();
+    /** The calls, other than proposals, that wait for {@link #readWindow}, oldest first. */
+    private final Set<Call> waiting = new TreeSet<>(Comparator.comparingLong(call -> call.order));
 
     /** The calls that are ready to be sent, and are neither urgent nor subject to a window. */
     private final Set<Call> waitingExempt = new LinkedHashSet<>();
@@ -67,8 +69,8 @@ final class GroupCalls implements Router.Listener {
         this.group = group;
         this.client = client;
         history = client.history(group);
-        commandWindow = new CallWindow(client.settings().timeout());
-        readWindow = new CallWindow(client.settings().timeout());
+        commandWindow = new CallWindow(client.settings().timeout(), System.nanoTime());
+        readWindow = new CallWindow(client.settings().timeout(), System.nanoTime());
         urgentRoute = new UrgentRoute(client);
         router = new Router(group, client, this);
         outage = new OutageWarning(group, router::diagnosis);
@@ -163,7 +165,10 @@ final class GroupCalls implements Router.Listener {
                     call.lastFailure instanceof Overloaded byHost ? byHost : window.refusal(group));
             return true;
         }
-        if (held || !(call.isProposal() ? proposals.next(target) != null : waiting.remove(call))) {
+        boolean expired = now - call.startNanos >= client.settings().timeout().toNanos();
+        if (held
+                || expired
+                || !(call.isProposal() ? proposals.next(target) != null : waiting.remove(call))) {
             return false;
         }
         sendChecked(call, target);
@@ -235,6 +240,7 @@ final class GroupCalls implements Router.Listener {
                             } else {
                                 if (call.isOrdered()) {
                                     proposals.succeeded(call);
+                                    strandedMillis = 0;
                                 }
                                 measure(call);
                                 history.received(call, response);
@@ -398,6 +404,7 @@ final class GroupCalls implements Router.Listener {
 
     void tick(long elapsedMillis) {
         long expiredNanos = System.nanoTime() - client.settings().timeout().toNanos();
+        sendWaiting(); // a call that is held until its deadline fails as overloaded
         timed.stream()
                 .takeWhile(call -> call.startNanos - expiredNanos <= 0)
                 .toList()
@@ -469,6 +476,10 @@ final class GroupCalls implements Router.Listener {
         return new NotDone(diskFull ? NotDone.Reason.DISK_FULL : NotDone.Reason.NO_LEADER, message);
     }
 
+    /**
+     * Gives up the proposals on a former host, which hold up all later ones. The host gets time to
+     * respond, unless it is silent and the group has elected a leader without it.
+     */
     private void abandonStranded(long elapsedMillis) {
         Connection busy = proposals.busyConnection();
         Connection target = router.target();
@@ -478,7 +489,8 @@ final class GroupCalls implements Router.Listener {
         }
         router.probe(busy.address());
         strandedMillis += elapsedMillis;
-        if (strandedMillis >= ABANDON_MILLIS && !router.isCurrent(busy)) {
+        boolean vanished = busy.isSilent() && router.isInEarlierTerm(busy);
+        if (vanished || (strandedMillis >= ABANDON_MILLIS && !router.isCurrent(busy))) {
             RaftException cause =
                     new OutcomeUnknown(
                             busy.address()

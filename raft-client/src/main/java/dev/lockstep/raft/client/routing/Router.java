@@ -73,7 +73,17 @@ final class Router {
     boolean isCurrent(Connection connection) {
         Response.View view = views.get(connection);
         Response.View best = views.get(target);
-        return view != null && view.hasLeader() && (best == null || view.term() >= best.term());
+        return view != null
+                && !connection.isClosed()
+                && view.hasLeader()
+                && (best == null || view.term() >= best.term());
+    }
+
+    /** Returns whether a host was last seen in an earlier term than the target. */
+    boolean isInEarlierTerm(Connection connection) {
+        Response.View view = views.get(connection);
+        Response.View best = views.get(target);
+        return view != null && best != null && view.term() < best.term();
     }
 
     /** Returns whether the hosts report that the group is not open, and no member may be down. */
@@ -120,7 +130,7 @@ final class Router {
         if (waitMillis > 0) {
             return;
         }
-        views.keySet().removeIf(Connection::isClosed);
+        views.keySet().removeIf(Connection::isFinished);
         Connection current = target();
         boolean works =
                 current != null && isCurrent(current) && !probing.contains(current.address());
@@ -245,7 +255,9 @@ final class Router {
     }
 
     private void unusable(Connection connection, RaftException cause) {
-        views.remove(connection);
+        if (!connection.isClosed()) {
+            views.remove(connection); // otherwise its term is needed until it is finished
+        }
         problems.put(connection.address(), cause);
         if (connection.equals(target)) {
             target = null;

@@ -28,9 +28,9 @@ class CallTest {
     }
 
     @Test
-    void overloadedCommandIsNotRetriedInTheLastQuarterOfItsTimeout() {
-        assertThat(isTooLateAfter(command, 7500)).isFalse();
-        assertThat(isTooLateAfter(command, 7501)).isTrue();
+    void overloadedCommandIsNotRetriedInTheLastTenthOfItsTimeout() {
+        assertThat(isTooLateAfter(command, 9000)).isFalse();
+        assertThat(isTooLateAfter(command, 9001)).isTrue();
     }
 
     @Test

@@ -9,6 +9,7 @@ import dev.lockstep.raft.client.wire.Response;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Payload;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -75,6 +76,39 @@ class ConnectionTest {
     void heartbeatsKeepTheConnectionOpen() {
         receiveEachSecond(20, ConnectionTest::heartbeat);
         assertThat(connection.isClosed()).isFalse();
+    }
+
+    private long sendCommandAndPause() {
+        long id = connection.send(new Request.Propose("g", 1, Payload.EMPTY), responses::add);
+        connection.tick(6000);
+        assertThat(connection.isClosed()).isTrue();
+        assertThat(responses).singleElement().isInstanceOf(Response.Failure.class);
+        assertThat(channel.isOpen()).isTrue();
+        responses.clear();
+        return id;
+    }
+
+    @Test
+    void commandIsAnsweredAfterALongSilence() {
+        long id = sendCommandAndPause();
+        channel.writeInbound(Unpooled.buffer().writeBytes(Frames.frame(id, new Response.Done())));
+        assertThat(responses).containsExactly(new Response.Done());
+        assertThat(channel.isOpen()).isFalse();
+    }
+
+    @Test
+    void silentSocketClosesWhenItsLastCommandIsWithdrawn() {
+        connection.withdraw(sendCommandAndPause(), true);
+        channel.runPendingTasks();
+        assertThat(channel.isOpen()).isFalse();
+    }
+
+    @Test
+    void commandOnASilentSocketFailsWhenThatBreaks() {
+        sendCommandAndPause();
+        channel.close().syncUninterruptibly();
+        assertThat(((Response.Failure) responses.get(0)).cause())
+                .isInstanceOf(OutcomeUnknown.class);
     }
 
     @Test
