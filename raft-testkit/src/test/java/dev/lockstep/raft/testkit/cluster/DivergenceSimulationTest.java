@@ -286,6 +286,17 @@ class DivergenceSimulationTest {
     }
 
     @Test
+    void readinessDoesNotWaitForThePeersHashBudget() {
+        start(3);
+        hashCost = Duration.ofSeconds(4);
+        group.onLeader().propose(ONE).join();
+        pass(10_000);
+        String node = follower();
+        group.on(node).snapshot().join();
+        assertThat(becomesReady(node, 20_000)).isTrue();
+    }
+
+    @Test
     void hostThatDiffersFromItsOnlyPeerIsNotReadyUntilItIsRolledBack() {
         start(2);
         String first = follower();

@@ -196,6 +196,18 @@ class StateHasherSimulationTest {
     }
 
     @Test
+    void replicaThatWasCutOffIsComparedWithoutAnyWrite() {
+        ReplicatedGroup<Counter> group = start(DEFAULTS);
+        String node = follower(group);
+        cluster.isolate(node);
+        machine(node).count++;
+        pass(30);
+        cluster.heal();
+        pass(10);
+        assertHalted(node);
+    }
+
+    @Test
     void idleGroupComparesOnceAndThenQuiesces() {
         ReplicatedGroup<Counter> group =
                 start(DEFAULTS.with().sleepAfter(Duration.ofSeconds(2)).build());
