@@ -272,6 +272,7 @@ public final class RaftCore {
             announceClose();
         } else if (event instanceof Event.Disconnected disconnected) {
             state.env.disconnected(disconnected.peer());
+            state.health.transfers.onDisconnected(disconnected.peer());
             roles.current().onDisconnected(disconnected.peer());
             state.histories.onDisconnected(disconnected.peer());
         } else if (event instanceof Event.NotListening closed) {

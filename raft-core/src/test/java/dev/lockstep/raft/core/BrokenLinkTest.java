@@ -228,6 +228,8 @@ class BrokenLinkTest {
                     .isEqualTo(failures == 1);
         }
         pass(6);
+        assertThat(world.core(world.workingLeader()).transferTargets()).doesNotContain(unstable);
+        pass(8);
         assertThat(world.core(world.workingLeader()).transferTargets()).contains(unstable);
     }
 

@@ -122,6 +122,9 @@ public final class LeaderTransferPolicy {
      * Restarts the evidence that rests on the member's link, which has just worked or just broken.
      */
     public void onConnected(Progress member) {
+        if (reach != null) {
+            reach.onConnected(member);
+        }
         for (Progress voter : followers) {
             if (betterSinceNanos != null && (voter == member || reach().bridges(voter, member))) {
                 betterSinceNanos.remove(voter.replica.node());
@@ -257,11 +260,12 @@ public final class LeaderTransferPolicy {
     }
 
     /**
-     * Returns whether the last change of leader did not help a missing member: it responded, but
-     * never caught up. A path that loses only large packets looks intact until it carries entries.
+     * Returns whether the last change of leader did not help a missing member: it responded or
+     * connected, but never caught up. A path that loses only large packets looks intact until it
+     * carries entries.
      */
     private boolean failedToCatchUp(Progress member) {
-        return member.heardNanos() > electedNanos
+        return (member.heardNanos() > electedNanos || reach().hasConnected(member))
                 && member.match() <= electedCommit
                 && electedFollowers.contains(member);
     }

@@ -7,7 +7,9 @@ import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.message.ReachProbe;
 import dev.lockstep.raft.model.NodeId;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Compares the members that the leader reaches with those that its possible successors reach. A
@@ -33,6 +35,8 @@ final class ReachSurvey {
     private final Map<NodeId, Absence> absences = new TreeMap<>();
 
     private record Absence(long fromNanos, long toNanos) {}
+
+    private final Set<NodeId> connected = new TreeSet<>();
 
     private long nextRoundNanos;
 
@@ -99,6 +103,15 @@ final class ReachSurvey {
                 outbox.send(via.replica, probe);
             }
         }
+    }
+
+    void onConnected(Progress member) {
+        connected.add(member.replica.node());
+    }
+
+    /** Returns whether the member has connected to the leader during this survey. */
+    boolean hasConnected(Progress member) {
+        return connected.contains(member.replica.node());
     }
 
     void onResponse(Progress via, NodeId member) {

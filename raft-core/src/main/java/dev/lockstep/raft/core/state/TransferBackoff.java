@@ -23,7 +23,7 @@ public final class TransferBackoff {
 
     private final Environment env;
 
-    /** Null until a leader has failed, to keep idle groups small. */
+    /** Null until a node has failed, to keep idle groups small. */
     private @Nullable Map<NodeId, Wait> waits;
 
     private @Nullable NodeId leader;
@@ -44,12 +44,15 @@ public final class TransferBackoff {
         return wait == null ? firstNanos() : wait.timeouts() * env.electionTimeoutNanos();
     }
 
-    /** Returns whether the node has had a setback, and has not been present for its wait since. */
+    /**
+     * Returns whether the node has had a setback, and has not been present for twice its wait
+     * since. Balancing gains no availability, so it needs more evidence than other reasons.
+     */
     public boolean isWaiting(NodeId node) {
         Wait wait = waitOf(node);
         return wait != null
                 && wait.timeouts() > FIRST_TIMEOUTS
-                && env.now() - wait.sinceNanos() < waitNanos(node);
+                && env.now() - wait.sinceNanos() < recoveryNanos(waitNanos(node));
     }
 
     public long firstNanos() {
@@ -103,11 +106,16 @@ public final class TransferBackoff {
         chosen = null;
     }
 
-    /** Keeps the record of an absent node from expiring. */
+    /** Counts an absence as the node's first failure, or keeps its record from expiring. */
     public void onMissing(NodeId node) {
         Wait wait = waitOf(node);
-        if (wait != null) {
-            put(node, wait.timeouts());
+        put(node, wait == null ? FIRST_TIMEOUTS : wait.timeouts());
+    }
+
+    /** Lets followers see an absence too. That of the leader counts once it has a successor. */
+    public void onDisconnected(NodeId node) {
+        if (leader != null && !leader.equals(node)) {
+            onMissing(node);
         }
     }
 

@@ -136,12 +136,15 @@ public final class LeaderBalancer {
                 }
             }
         }
-        all.values().forEach(this::plan);
+        all.values().forEach(voterSet -> plan(voterSet, all.size() == 1));
     }
 
-    private void plan(VoterSet voterSet) {
+    private void plan(VoterSet voterSet, boolean onlySet) {
         TreeSet<NodeId> eligible = new TreeSet<>(List.of(self));
         voterSet.led.forEach(each -> eligible.addAll(each.transferTargets()));
+        if (onlySet && voterSet.shares.isEven(eligible)) {
+            return; // moving the remainder helps only to even out several sets
+        }
         Map<NodeId, Integer> left = voterSet.shares.transfers(self, List.copyOf(eligible));
         for (Led each : voterSet.led) {
             for (NodeId to : each.transferTargets()) {

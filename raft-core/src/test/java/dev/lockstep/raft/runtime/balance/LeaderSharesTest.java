@@ -51,6 +51,20 @@ class LeaderSharesTest {
     }
 
     @Test
+    void absenceOfANodeThatLeadsNothingMovesNothing() {
+        for (int from = 0; from < 5; from++) {
+            List<NodeId> all = nodes(5, from);
+            Map<NodeId, Integer> led = new TreeMap<>();
+            all.forEach(node -> led.put(node, led.isEmpty() ? 3 : 0));
+            Map<NodeId, Integer> even = afterTransfers(led);
+            for (NodeId absent : all.stream().filter(node -> even.get(node) == 0).toList()) {
+                List<NodeId> rest = all.stream().filter(node -> !node.equals(absent)).toList();
+                rest.forEach(node -> assertThat(shares(even).transfers(node, rest)).isEmpty());
+            }
+        }
+    }
+
+    @Test
     void sharesAreEvenAndStableAfterOneRoundOfAllHosts() {
         long seed = 7;
         Random random = new Random(seed);
