@@ -1,0 +1,77 @@
+package dev.lockstep.raft.testkit.partial;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.testkit.sim.SimulationError;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
+
+/** Runs each seed with and without voluntary transfers, and checks the {@link Bounds}. */
+class PartialFaultTest {
+    private static final int QUICK_SEEDS = Plan.Kind.values().length;
+    private static final int SEEDS =
+            Integer.getInteger(
+                    "lockstep.partial.seeds", Boolean.getBoolean("lockstep.long") ? 320 : 24);
+
+    private final List<String> violations = new ArrayList<>();
+    private long outageMillis;
+    private long baselineOutageMillis;
+
+    @Test
+    void eachKindOfFaultStaysWithinTheBounds() throws IOException {
+        Long only = Long.getLong("lockstep.seed");
+        run(only == null ? LongStream.range(0, QUICK_SEEDS) : LongStream.of(only));
+    }
+
+    /** Each of these seeds has found a needless transfer. */
+    @Test
+    @Tag("slow")
+    @Tag("simulation")
+    @DisabledIfSystemProperty(named = "lockstep.seed", matches = ".+")
+    void regressionSeedsStayWithinTheBounds() throws IOException {
+        run(LongStream.of(115, 179, 184, 202, 266));
+    }
+
+    @Test
+    @Tag("slow")
+    @Tag("simulation")
+    @DisabledIfSystemProperty(named = "lockstep.seed", matches = ".+")
+    void transfersLeaveGroupsBetterOffOverManySeeds() throws IOException {
+        run(LongStream.range(QUICK_SEEDS, SEEDS));
+        assertThat(outageMillis).as("ms without writes").isLessThan(baselineOutageMillis);
+    }
+
+    private void run(LongStream seeds) throws IOException {
+        for (long seed : seeds.toArray()) {
+            Plan plan = Plan.of(seed);
+            try {
+                compare(plan);
+            } catch (RuntimeException | AssertionError error) {
+                throw new SimulationError(plan.toString(), error);
+            }
+        }
+        System.out.printf(
+                "%d ms without writes; baseline %d ms%n", outageMillis, baselineOutageMillis);
+        assertThat(violations).as("replay one with -Dlockstep.seed=S").isEmpty();
+    }
+
+    private void compare(Plan plan) throws IOException {
+        List<GroupHistory> actual = PartialFaultSimulation.run(plan, true);
+        List<GroupHistory> baseline = PartialFaultSimulation.run(plan, false);
+        for (int i = 0; i < plan.groups(); i++) {
+            outageMillis += actual.get(i).millisWithoutWrites(plan.healthyFullNodes(), 0);
+            baselineOutageMillis += baseline.get(i).millisWithoutWrites(plan.healthyFullNodes(), 0);
+            List<String> found = Bounds.violations(plan, actual.get(i), baseline.get(i));
+            if (!found.isEmpty()) {
+                violations.add(
+                        "%n%s%n  g%d: %s%n  leaders %s%n  baseline %s"
+                                .formatted(plan, i, found, actual.get(i), baseline.get(i)));
+            }
+        }
+    }
+}
