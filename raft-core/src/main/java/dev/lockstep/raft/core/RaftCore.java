@@ -586,6 +586,11 @@ public final class RaftCore {
         }
     }
 
+    /** Records a transfer for balancing, so that the next one waits longer if it does not last. */
+    public void expectLeader(NodeId target) {
+        state.health.transfers.expectLeader(target);
+    }
+
     /** Returns the non-member that this leader has heard from on a node since a time, or null. */
     public @Nullable ReplicaId nonMemberOn(NodeId node, long sinceNanos) {
         return state.nonMembers.on(node, state.configurations.membership(), sinceNanos);

@@ -328,6 +328,11 @@ public final class LeaderTransferPolicy {
         List<NodeId> found = new ArrayList<>();
         for (Progress follower : followers) {
             if (followers.canLead(follower)
+                    && isPreferred(follower)
+                    && successors.canServe(follower)) {
+                return List.of(); // another leader would not know how long that voter must wait
+            }
+            if (followers.canLead(follower)
                     && keepsUp(follower)
                     && !isSlower(follower)
                     && isStable(follower)

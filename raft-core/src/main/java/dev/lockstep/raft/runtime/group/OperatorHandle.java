@@ -90,6 +90,7 @@ public final class OperatorHandle {
                 true,
                 (open, waiter) -> {
                     if (open.admin().transferTargets().contains(peer)) {
+                        open.core().expectLeader(peer);
                         open.admin().transfer(peer, untilNanos, waiter);
                     } else {
                         waiter.fail(

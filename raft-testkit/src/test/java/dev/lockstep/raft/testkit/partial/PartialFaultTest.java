@@ -34,7 +34,7 @@ class PartialFaultTest {
     @Tag("simulation")
     @DisabledIfSystemProperty(named = "lockstep.seed", matches = ".+")
     void regressionSeedsStayWithinTheBounds() throws IOException {
-        run(LongStream.of(115, 179, 184, 202, 266));
+        run(LongStream.of(115, 179, 184, 202, 266, 358));
     }
 
     @Test
