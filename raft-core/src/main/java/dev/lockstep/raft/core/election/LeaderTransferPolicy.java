@@ -4,6 +4,7 @@ import dev.lockstep.raft.core.log.CommitQueue;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.progress.ProgressTracker;
 import dev.lockstep.raft.core.progress.Successors;
+import dev.lockstep.raft.core.state.DiskMonitor;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.core.state.Outbox;
@@ -403,7 +404,7 @@ public final class LeaderTransferPolicy {
      * delay itself, because the measured latency cannot tell a slow disk from a distant host.
      */
     private boolean isSlower(Progress follower) {
-        return follower.stalledMillis() >= env.options().electionTimeout().toMillis() / 5
+        return follower.stalledMillis() >= DiskMonitor.minReportedNanos(env) / NANOS_PER_MILLI
                 && latencyNanos(follower) > ALIKE_RATIO * health.disk.latencyNanos();
     }
 

@@ -72,6 +72,16 @@ public final class DiskMonitor {
         return Math.max(env.electionTimeoutNanos() / 5, 2 * env.heartbeatNanos());
     }
 
+    /** Returns the longest stall with which a replica can still serve. */
+    private static long maxReportedNanos(Environment env) {
+        return env.electionTimeoutNanos() / 2 - 1;
+    }
+
+    /** Returns the stall that a replica with a slow disk reports at least. */
+    public static long minReportedNanos(Environment env) {
+        return Math.min(slowWriteNanos(env), maxReportedNanos(env));
+    }
+
     public boolean isSlow() {
         return slowSamples == PERSISTENCE
                 && latency.lowNanos() >= slowWriteNanos(env)
@@ -88,8 +98,6 @@ public final class DiskMonitor {
      * a replica cannot serve, so that leadership can still be moved when all disks are slow.
      */
     long reportedNanos() {
-        return env.now() < reportedUntilNanos
-                ? Math.min(reportedNanos, env.electionTimeoutNanos() * 2 / 5)
-                : 0;
+        return env.now() < reportedUntilNanos ? Math.min(reportedNanos, maxReportedNanos(env)) : 0;
     }
 }

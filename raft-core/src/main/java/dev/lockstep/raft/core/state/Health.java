@@ -124,6 +124,6 @@ public final class Health {
 
     /** Returns whether the disk has been idle for so long that it should be probed. */
     public boolean needsDiskProbe() {
-        return disk.stall.idleNanos(env.now()) >= 2 * env.electionTimeoutNanos();
+        return disk.stall.idleNanos(env.now()) >= transfers.firstNanos();
     }
 }

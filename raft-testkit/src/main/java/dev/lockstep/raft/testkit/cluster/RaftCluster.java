@@ -242,6 +242,12 @@ public final class RaftCluster implements AutoCloseable {
         }
     }
 
+    /** Drops the messages in one direction, in a simulated cluster. */
+    void cutOneWay(NodeId from, NodeId to) {
+        cuts.add(from, to);
+        ((SimulatedEnvironment) environment).cutOneWay(from, to);
+    }
+
     /** Undoes {@link #isolate} for one node. */
     void connect(String node) {
         NodeId id = known(node);

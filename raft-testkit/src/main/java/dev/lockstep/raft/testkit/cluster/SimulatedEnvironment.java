@@ -221,6 +221,10 @@ final class SimulatedEnvironment implements Environment {
         network.partition(List.of(one), List.of(other));
     }
 
+    void cutOneWay(NodeId from, NodeId to) {
+        network.cut(from, to);
+    }
+
     @Override
     public void heal(NodeId one, NodeId other) {
         network.mend(one, other);

@@ -8,21 +8,25 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.testkit.machines.Sum;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Cuts the link between two simulated sites that both reach a witness. */
 class SiteTiebreakTest {
     private final List<CompletableFuture<Payload>> writes = new ArrayList<>();
     private RaftCluster cluster;
     private int perSite;
+    private long seed = 1;
 
     @AfterEach
     void close() {
@@ -32,7 +36,7 @@ class SiteTiebreakTest {
     /** Opens two groups. The first site leads group 0, and the second leads group 1. */
     private void start(int hostsPerSite, RaftOptions.Builder options) {
         perSite = hostsPerSite;
-        cluster = RaftCluster.simulated(2 * perSite + 1, 1).options(options.build());
+        cluster = RaftCluster.simulated(2 * perSite + 1, seed).options(options.build());
         for (String name : List.of("g0", "g1")) {
             for (int node = 0; node < 2 * perSite; node++) {
                 host(node).open(name, new Sum());
@@ -110,6 +114,28 @@ class SiteTiebreakTest {
         cluster.heal();
         cluster.pass(Duration.ofSeconds(5));
         assertThat(host(perSite).health().isReady()).isTrue();
+    }
+
+    static LongStream seeds() {
+        return LongStream.rangeClosed(1, Boolean.getBoolean("lockstep.long") ? 240 : 12);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void cutInEitherOrBothDirectionsEndsOnTheFirstSiteSoon(long chosen) {
+        seed = chosen;
+        start(1, RaftOptions.defaults().with().leaseReads(seed % 2 == 0));
+        on(1, 1).read(Payload.EMPTY, seed % 2 == 0 ? ReadLevel.LEASE : ReadLevel.LINEARIZABLE)
+                .join();
+        switch ((int) (seed % 3)) {
+            case 0 -> cut();
+            case 1 -> cluster.cutOneWay(id(0), id(1));
+            default -> cluster.cutOneWay(id(1), id(0));
+        }
+        write(60);
+        assertThat(on(0, 0).status().role()).isEqualTo(Role.LEADER);
+        assertThat(on(0, 1).status().role()).isEqualTo(Role.LEADER);
+        assertThat(on(0, 1).propose(Payload.of(1)).join()).isNotNull();
     }
 
     @Test
