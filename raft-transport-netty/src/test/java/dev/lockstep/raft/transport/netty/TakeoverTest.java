@@ -22,7 +22,7 @@ class TakeoverTest {
     private static final HostIdentity EARLIER = Samples.identity("n2", 1);
     private static final HostIdentity LATER = EARLIER.next(77);
 
-    private final TestNet net = new TestNet("n1", "n2");
+    private final TestNet net = new TestNet("n1", "n2", "n3");
 
     @AfterEach
     void closeAll() {
@@ -51,7 +51,7 @@ class TakeoverTest {
         assertThat(n1.events).doesNotContain("disconnected n2");
 
         original.close();
-        await().until(() -> n1.notListening.size() >= 2);
+        await().until(() -> n1.notListening.stream().filter(EARLIER.node()::equals).count() >= 2);
         HostIdentity restarted = EARLIER.next(78);
         net.start(restarted, TestNet.FAST).awaitEvent("connected n1");
         assertThat(recorded).containsOnly(restarted);
@@ -93,15 +93,37 @@ class TakeoverTest {
         TestHost n1 = net.start("n1");
         try (RawPeer original = RawPeer.greet(n1, EARLIER);
                 RawPeer copy = helloOfLater(n1)) {
-            await().until(
-                            () -> {
-                                original.send(HandshakeFrames.encode(Frame.Signal.PING));
-                                return copy.hasAnswer();
-                            });
-            Fault refusal = ((Frame.Refusal) copy.read()).fault();
-            assertThat(refusal.message()).contains("is still sending");
-            assertThat(LATER.isRejectedBy(refusal)).isFalse();
+            assertThat(LATER.isRejectedBy(pingUntilRefused(original, copy))).isFalse();
         }
+    }
+
+    @Test
+    void hostThatCannotBeProbedIsNotDisplacedBetweenItsPings() throws IOException {
+        TestHost n1 = startWithoutKeepalive(Duration.ofSeconds(10));
+        HostIdentity n3 = Samples.identity("n3", 1);
+        try (RawPeer other = RawPeer.greet(n1, n3);
+                RawPeer otherCopy = RawPeer.dial(n1.address());
+                RawPeer original = RawPeer.greet(n1, EARLIER);
+                RawPeer copy = helloOfLater(n1)) {
+            readUntil(original, Frame.Signal.PONG);
+            // The original stays silent for as long as a whole check of another node takes.
+            otherCopy.send(HandshakeFrames.magic(), RawPeer.hello(n3.next(77), "n1"));
+            pingUntilRefused(other, otherCopy);
+            pingUntilRefused(original, copy);
+        }
+    }
+
+    private static Fault pingUntilRefused(RawPeer original, RawPeer copy) throws IOException {
+        await().until(
+                        () -> {
+                            original.send(HandshakeFrames.encode(Frame.Signal.PING));
+                            return copy.hasAnswer();
+                        });
+        Frame response = copy.read();
+        assertThat(response).isInstanceOf(Frame.Refusal.class);
+        Fault refusal = ((Frame.Refusal) response).fault();
+        assertThat(refusal.message()).contains("is still sending");
+        return refusal;
     }
 
     private TestHost startWithoutKeepalive(Duration handshakeTimeout) throws IOException {
