@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Payload;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * A state machine that persists its own state, for example in an embedded database (§5.2 of the
@@ -86,6 +87,15 @@ public interface DurableStateMachine extends StateMachine {
      * @throws IOException if the store cannot be written
      */
     void clear() throws IOException;
+
+    /**
+     * Returns an estimate of the state's size on disk, or an empty value (the default) if it is
+     * unknown. Lockstep keeps log in proportion to it, and checks that a copy fits before it writes
+     * one. It must be fast.
+     */
+    default OptionalLong stateBytes() {
+        return OptionalLong.empty();
+    }
 
     /**
      * {@inheritDoc}
