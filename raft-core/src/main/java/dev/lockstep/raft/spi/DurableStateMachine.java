@@ -101,9 +101,9 @@ public interface DurableStateMachine extends StateMachine {
      * {@inheritDoc}
      *
      * <p>A {@link #commit} that removes all previous notes always follows, unless this method
-     * throws or the process exits. A crash before that commit must leave the store either unchanged
-     * or empty. If the state is too large for one transaction, load it into a staging area and
-     * switch over in the commit, or durably clear the store first.
+     * throws, the replica closes or the process exits. A crash before that commit must leave the
+     * store either unchanged or empty. If the state is too large for one transaction, load it into
+     * a staging area and switch over in the commit, or durably clear the store first.
      */
     @Override
     void restore(DataInputStream in) throws IOException;

@@ -16,7 +16,7 @@ public interface SnapshotSource {
      * exception, the snapshot is abandoned, the listener is notified, and the replica keeps
      * running.
      *
-     * @param out a buffered stream, which need not be closed
+     * @param out a buffered stream, which need not be closed. It fails once the replica has closed
      * @throws IOException if writing fails
      */
     void writeTo(DataOutputStream out) throws IOException;

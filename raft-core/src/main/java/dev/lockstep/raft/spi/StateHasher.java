@@ -19,7 +19,8 @@ public interface StateHasher {
      *
      * @return computes the hash of the captured state, on another thread while commands are
      *     applied. The rules of {@link StateMachine#stateHash} apply to it. An exception from
-     *     either step skips this comparison
+     *     either step skips this comparison. If it still runs an election timeout after the replica
+     *     has closed, its thread is interrupted and its result is ignored
      */
     LongSupplier capture();
 }

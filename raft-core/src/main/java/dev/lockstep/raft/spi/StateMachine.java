@@ -215,6 +215,9 @@ public interface StateMachine {
      *
      * <p>An exception halts the replica, because its state is then unknown.
      *
+     * <p>Closing the replica cancels the restore: the stream fails, and an election timeout later
+     * the thread is interrupted. The snapshot is restored again at the next open.
+     *
      * @param in exactly the bytes that {@link SnapshotSource#writeTo} wrote, verified by checksum
      * @throws IOException if reading fails
      */

@@ -63,6 +63,7 @@ public final class Applier {
     private final ApplyLoad load;
     private final EventFeed events;
     private final EventCollector collector = new EventCollector();
+    private final LongCalls longCalls = new LongCalls();
     private final Listener listener;
     private final Clock clock;
     private final RaftMetrics metrics;
@@ -540,6 +541,10 @@ public final class Applier {
 
     // ---- stopping ----
 
+    public LongCalls longCalls() {
+        return longCalls;
+    }
+
     /** Returns whether the state machine may still be called. Thread-safe. */
     boolean isRunning() {
         return !stopped && !closed;
@@ -585,6 +590,7 @@ public final class Applier {
     public void abort() {
         closed = true;
         stopped = true;
+        longCalls.abort();
         pacer.close();
     }
 }

@@ -6,9 +6,11 @@ import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.SnapshotWriter;
 import java.io.DataOutputStream;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,13 +25,42 @@ public record CapturedState(Payload replicated, @Nullable SnapshotSource applica
 
     @Override
     public void writeTo(SnapshotWriter out) throws IOException {
+        writeTo(out, () -> true);
+    }
+
+    /** Writes the state. The state machine's next write fails once it is no longer wanted. */
+    public void writeTo(SnapshotWriter out, BooleanSupplier isWanted) throws IOException {
         writeReplicated(out.section(SnapshotSection.REPLICATED));
         if (application == null) {
             return;
         }
-        DataOutputStream data = new DataOutputStream(out.section(SnapshotSection.APPLICATION));
+        DataOutputStream data =
+                new DataOutputStream(
+                        whileWanted(out.section(SnapshotSection.APPLICATION), isWanted));
         application.writeTo(data);
         data.flush();
+    }
+
+    private static OutputStream whileWanted(OutputStream section, BooleanSupplier isWanted) {
+        return new FilterOutputStream(section) {
+            @Override
+            public void write(int value) throws IOException {
+                checkWanted();
+                out.write(value);
+            }
+
+            @Override
+            public void write(byte[] bytes, int offset, int length) throws IOException {
+                checkWanted();
+                out.write(bytes, offset, length);
+            }
+
+            private void checkWanted() throws IOException {
+                if (!isWanted.getAsBoolean()) {
+                    throw new IOException("cancelled, because the snapshot is no longer needed");
+                }
+            }
+        };
     }
 
     /** Writes in pieces, because the session table may take a large part of the heap. */

@@ -25,16 +25,19 @@ final class SnapshotRestorer {
     private final StateMachine machine;
     private final @Nullable DurableMachineState durable;
     private final AppliedState state;
+    private final LongCalls calls;
 
     SnapshotRestorer(
             GroupId group,
             StateMachine machine,
             @Nullable DurableMachineState durable,
-            AppliedState state) {
+            AppliedState state,
+            LongCalls calls) {
         this.group = group;
         this.machine = machine;
         this.durable = durable;
         this.state = state;
+        this.calls = calls;
     }
 
     /** Returns null on success, or the fault that has left the state unknown. */
@@ -44,7 +47,10 @@ final class SnapshotRestorer {
             for (SnapshotId id : all) {
                 if (id.position().equals(meta.position())) {
                     Fault fault = restore(store.open(group, id), id);
-                    if (fault != null && fault.code() == Fault.Code.SNAPSHOT_CORRUPT) {
+                    // An interrupted read says nothing about the file.
+                    if (fault != null
+                            && fault.code() == Fault.Code.SNAPSHOT_CORRUPT
+                            && !calls.isCancelled()) {
                         store.setAside(group, id.position());
                     }
                     return fault;
@@ -78,7 +84,8 @@ final class SnapshotRestorer {
             if (durable != null) {
                 durable.clearObsolete();
             }
-            machine.restore(new DataInputStream(reader.section(SnapshotSection.APPLICATION)));
+            InputStream section = calls.untilCancelled(reader.section(SnapshotSection.APPLICATION));
+            calls.run(() -> machine.restore(new DataInputStream(section)));
             reader.finish();
             if (durable != null) {
                 durable.restored(id.position());

@@ -170,11 +170,15 @@ public final class StateHashing {
         turn.working(() -> 0);
         try {
             if (applier.isRunning()) {
-                hashed.accept(library.withScheme(hasher.scheme(), captured.getAsLong()));
+                AtomicLong hash = new AtomicLong();
+                applier.longCalls().run(() -> hash.set(captured.getAsLong()));
+                hashed.accept(library.withScheme(hasher.scheme(), hash.get()));
                 hasFailed = false;
             }
         } catch (Throwable e) {
-            failed(library, e);
+            if (!applier.longCalls().isCancelled()) {
+                failed(library, e);
+            }
         }
         turn.end();
         finish(captureNanos + clock.nanoTime() - startNanos);

@@ -120,11 +120,14 @@ public final class StateSnapshots {
         queue.load().longStepStarted(clock.nanoTime());
         try {
             Fault fault =
-                    new SnapshotRestorer(group, machine, durable, applier.state())
+                    new SnapshotRestorer(
+                                    group, machine, durable, applier.state(), applier.longCalls())
                             .restore(store, meta);
             if (fault == null) {
                 applier.restored(meta.position().index());
                 then.run();
+            } else if (applier.longCalls().isCancelled()) {
+                applier.stop(); // as after a crash, the next replica restores again
             } else {
                 applier.stop(fault);
             }

@@ -586,7 +586,11 @@ public final class Replica implements GroupTurn.Owner {
 
     /** Fails pending requests and detaches the replica, even if an exception occurs. */
     public void close() {
-        close(NotDone.Reason.CLOSED, "was closed");
+        try {
+            close(NotDone.Reason.CLOSED, "was closed");
+        } finally { // not for a reset, which goes on to use the state machine
+            applier.longCalls().cancel(context.options().electionTimeout());
+        }
     }
 
     /** Closes with an error that callers retry, because the group stays open. */

@@ -359,7 +359,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
             @Override
             public void writeTo(SnapshotWriter out) throws IOException {
                 turn.working(out::writtenBytes);
-                state.writeTo(out);
+                state.writeTo(out, this::isWanted);
             }
 
             @Override

@@ -222,7 +222,8 @@ class DurableApplierTest {
         PositionNote empty = new PositionNote(GROUP.key(), self.incarnation(), LogPosition.ZERO, 0);
         DurableMachineState durable =
                 new DurableMachineState(store, empty, new SessionResultNotes(), false);
-        SnapshotRestorer restorer = new SnapshotRestorer(GROUP, store, durable, new AppliedState());
+        SnapshotRestorer restorer =
+                new SnapshotRestorer(GROUP, store, durable, new AppliedState(), new LongCalls());
         assertThat(restorer.restore(snapshots, meta)).isNull();
         assertThat(store.notes).containsOnlyKeys(DurableMachineState.POSITION_KEY);
         assertThat(PositionNote.decode(store.notes.firstEntry().getValue()).reached())

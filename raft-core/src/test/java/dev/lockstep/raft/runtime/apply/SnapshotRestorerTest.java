@@ -63,7 +63,8 @@ class SnapshotRestorerTest {
     private @Nullable Fault restored(StateMachine machine, int readable) {
         Store store = new Store(readable);
         Fault fault =
-                new SnapshotRestorer(GROUP, machine, null, new AppliedState()).restore(store, META);
+                new SnapshotRestorer(GROUP, machine, null, new AppliedState(), new LongCalls())
+                        .restore(store, META);
         assertThat(store.setAside).as("the snapshot may be intact").isFalse();
         return fault;
     }
@@ -94,7 +95,11 @@ class SnapshotRestorerTest {
         assertThatThrownBy(
                         () ->
                                 new SnapshotRestorer(
-                                                GROUP, new Machine(false), null, new AppliedState())
+                                                GROUP,
+                                                new Machine(false),
+                                                null,
+                                                new AppliedState(),
+                                                new LongCalls())
                                         .restore(store, META))
                 .isInstanceOf(OutOfMemoryError.class);
         assertThat(store.setAside).isFalse();
