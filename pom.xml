@@ -39,6 +39,7 @@
         <module>raft-metrics-micrometer</module>
         <module>raft-coordination</module>
         <module>raft-jackson</module>
+        <module>raft-rocksdb</module>
         <module>raft-admin</module>
         <module>raft-config</module>
         <module>raft-cli</module>

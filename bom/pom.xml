@@ -81,6 +81,11 @@
             </dependency>
             <dependency>
                 <groupId>dev.lockstep</groupId>
+                <artifactId>raft-rocksdb</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>dev.lockstep</groupId>
                 <artifactId>raft-testkit</artifactId>
                 <version>${project.version}</version>
             </dependency>

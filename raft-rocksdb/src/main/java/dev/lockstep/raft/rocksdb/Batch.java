@@ -1,0 +1,76 @@
+package dev.lockstep.raft.rocksdb;
+
+import dev.lockstep.raft.spi.Note;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** The uncommitted changes to a database, and the apply thread's reads of its committed rows. */
+final class Batch implements RowSource {
+    private final Database database;
+    private final RowSource stored;
+    private final EmptyRanges emptyRanges = new EmptyRanges();
+
+    /** An empty value is a deletion. */
+    private final NavigableMap<byte[], Optional<byte[]>> changes =
+            new TreeMap<>(Arrays::compareUnsigned);
+
+    private long hash;
+
+    // A write needs the old value for the hash, and usually follows a read of the same key.
+    private byte @Nullable [] lastKey;
+    private byte @Nullable [] lastValue;
+
+    Batch(Database database, long hash) {
+        this.database = database;
+        this.stored = database.latest();
+        this.hash = hash;
+    }
+
+    Database database() {
+        return database;
+    }
+
+    NavigableMap<byte[], Optional<byte[]>> changes() {
+        return changes;
+    }
+
+    long hash() {
+        return hash;
+    }
+
+    @Override
+    public byte @Nullable [] get(byte[] key) {
+        if (!Arrays.equals(key, lastKey)) {
+            lastValue = stored.get(key);
+            lastKey = key;
+        }
+        return lastValue;
+    }
+
+    @Override
+    public List<Row<byte[], byte[]>> page(KeyRange range, boolean descending, int limit) {
+        if (range.isEmpty()) {
+            return List.of();
+        }
+        return limit == 1 && !descending
+                ? emptyRanges.first(stored, range)
+                : stored.page(range, descending, limit);
+    }
+
+    void replace(byte[] key, byte @Nullable [] old, byte @Nullable [] value) {
+        hash += RowHash.of(key, value) - RowHash.of(key, old);
+        changes.put(key, Optional.ofNullable(value));
+    }
+
+    void commit(List<Note> notes) throws IOException {
+        database.write(changes, notes, hash);
+        emptyRanges.shrink(changes.navigableKeySet());
+        changes.clear();
+        lastKey = null;
+    }
+}

@@ -1,0 +1,332 @@
+package dev.lockstep.raft.rocksdb;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.Note;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.Checkpoint;
+import org.rocksdb.ColumnFamilyDescriptor;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
+import org.rocksdb.Snapshot;
+import org.rocksdb.WriteBatch;
+
+/**
+ * One open RocksDB database. Thread-safe. A call on a closed native handle can crash the JVM, so no
+ * handle leaves this class, and every call holds a lock that {@link #close} waits for.
+ *
+ * <p>The default column family has the application's rows. The family {@code lockstep} has the
+ * notes under their 8-byte big-endian keys, and the state's hash under {@code hash}.
+ */
+final class Database {
+    private static final byte[] METADATA = "lockstep".getBytes(StandardCharsets.UTF_8);
+    private static final byte[] HASH = "hash".getBytes(StandardCharsets.UTF_8);
+    private static final int PAGE_BYTES = 256 << 10;
+    private static final int ROW_OVERHEAD_BYTES = 32;
+
+    private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
+    private final Set<Snapshot> snapshots = ConcurrentHashMap.newKeySet();
+    private final Path path;
+    private final RocksMemory memory;
+    private final DatabaseOptions options;
+    private final RocksDB db;
+    private final ColumnFamilyHandle rows;
+    private final ColumnFamilyHandle metadata;
+    private boolean closed;
+
+    Database(Path path, RocksMemory memory, boolean create) throws IOException {
+        this.path = path;
+        this.memory = memory;
+        options = new DatabaseOptions(memory, create);
+        List<ColumnFamilyHandle> handles = new ArrayList<>();
+        try {
+            db =
+                    RocksDB.open(
+                            options.database,
+                            path.toString(),
+                            List.of(
+                                    new ColumnFamilyDescriptor(
+                                            RocksDB.DEFAULT_COLUMN_FAMILY, options.family),
+                                    new ColumnFamilyDescriptor(METADATA, options.family)),
+                            handles);
+        } catch (RocksDBException e) {
+            options.close();
+            String advice =
+                    String.valueOf(e.getMessage()).contains("LOCK:")
+                            ? ". Close the state machine that uses it, or give each replica its own directory"
+                            : "";
+            throw new IOException(
+                    "cannot open the database in " + path + ": " + e.getMessage() + advice, e);
+        }
+        rows = handles.get(0);
+        metadata = handles.get(1);
+        memory.add(this);
+    }
+
+    Path path() {
+        return path;
+    }
+
+    long hash() throws IOException {
+        return call(
+                () -> {
+                    byte[] hash = db.get(metadata, HASH);
+                    return hash == null ? 0 : Payload.wrap(hash).asLong();
+                });
+    }
+
+    List<Note> notes() throws IOException {
+        return call(
+                () -> {
+                    List<Note> notes = new ArrayList<>();
+                    try (RocksIterator cursor = db.newIterator(metadata)) {
+                        for (cursor.seekToFirst(); cursor.isValid(); cursor.next()) {
+                            Payload key = Payload.wrap(cursor.key());
+                            if (key.size() == Long.BYTES) {
+                                notes.add(new Note(key.asLong(), Payload.wrap(cursor.value())));
+                            }
+                        }
+                        cursor.status();
+                    }
+                    return notes;
+                });
+    }
+
+    void write(Map<byte[], Optional<byte[]>> changes, List<Note> notes, long hash)
+            throws IOException {
+        memory.onWrite(call(() -> writeBatch(changes, notes, hash)));
+    }
+
+    private long writeBatch(Map<byte[], Optional<byte[]>> changes, List<Note> notes, long hash)
+            throws RocksDBException {
+        try (WriteBatch batch = new WriteBatch()) {
+            for (var change : changes.entrySet()) {
+                if (change.getValue().isPresent()) {
+                    batch.put(change.getKey(), change.getValue().get());
+                } else {
+                    batch.delete(change.getKey());
+                }
+            }
+            for (Note note : notes) {
+                byte[] key = Payload.of(note.key()).toByteArray();
+                Payload value = note.value();
+                if (value == null) {
+                    batch.delete(metadata, key);
+                } else {
+                    batch.put(metadata, key, value.toByteArray());
+                }
+            }
+            batch.put(metadata, HASH, Payload.of(hash).toByteArray());
+            db.write(options.writes, batch);
+            return batch.getDataSize() + (long) batch.count() * ROW_OVERHEAD_BYTES;
+        }
+    }
+
+    void sync() throws IOException {
+        flush(true);
+    }
+
+    void startFlush() {
+        try {
+            flush(false);
+        } catch (IOException | IllegalStateException ignored) {
+            // The caller is another store. This one is closed, or fails at its own next write.
+        }
+    }
+
+    private void flush(boolean wait) throws IOException {
+        run(
+                () -> {
+                    try (FlushOptions flush = new FlushOptions()) {
+                        db.flush(
+                                flush.setWaitForFlush(wait).setAllowWriteStall(true),
+                                List.of(rows, metadata));
+                    }
+                });
+    }
+
+    void checkpoint(Path target) throws IOException {
+        sync(); // the checkpoint's own flush would first wait for compactions
+        run(
+                () -> {
+                    try (Checkpoint checkpoint = Checkpoint.create(db)) {
+                        checkpoint.createCheckpoint(target.toAbsolutePath().toString());
+                    }
+                });
+    }
+
+    long sizeBytes() throws IOException {
+        return property("live-sst-files-size") + property("cur-size-all-mem-tables");
+    }
+
+    long activeBufferBytes() {
+        if (lock.isWriteLocked()) {
+            return 0; // another store must not wait for this one to close
+        }
+        try {
+            return property("cur-size-active-mem-table");
+        } catch (IOException | IllegalStateException closedMeanwhile) {
+            return 0;
+        }
+    }
+
+    private long property(String name) throws IOException {
+        return call(() -> db.getAggregatedLongProperty("rocksdb." + name));
+    }
+
+    RowSource latest() {
+        return new Version(null);
+    }
+
+    /** Returns the rows as they are now. The caller releases them. */
+    Version pin() {
+        return unchecked(
+                () -> {
+                    Snapshot snapshot = db.getSnapshot();
+                    snapshots.add(snapshot);
+                    return new Version(snapshot);
+                });
+    }
+
+    /** The rows at a snapshot, or else the latest rows. */
+    final class Version implements RowSource {
+        private final @Nullable Snapshot snapshot;
+
+        private Version(@Nullable Snapshot snapshot) {
+            this.snapshot = snapshot;
+        }
+
+        @Override
+        public byte @Nullable [] get(byte[] key) {
+            return unchecked(() -> Optional.ofNullable(readValue(key))).orElse(null);
+        }
+
+        private byte @Nullable [] readValue(byte[] key) throws RocksDBException {
+            try (ReadOptions reads =
+                    snapshot == null ? null : new ReadOptions().setSnapshot(snapshot)) {
+                return reads == null ? db.get(key) : db.get(reads, key);
+            }
+        }
+
+        @Override
+        public List<Row<byte[], byte[]>> page(KeyRange range, boolean descending, int limit) {
+            return range.isEmpty()
+                    ? List.of()
+                    : unchecked(() -> readPage(range, descending, limit));
+        }
+
+        private List<Row<byte[], byte[]>> readPage(KeyRange range, boolean descending, int limit)
+                throws RocksDBException {
+            try (Slice from = new Slice(range.from());
+                    Slice to = range.to() == null ? null : new Slice(range.to());
+                    ReadOptions reads = new ReadOptions()) {
+                reads.setSnapshot(snapshot).setIterateLowerBound(from);
+                if (to != null) {
+                    reads.setIterateUpperBound(to);
+                }
+                try (RocksIterator cursor = db.newIterator(reads)) {
+                    return collect(cursor, descending, limit);
+                }
+            }
+        }
+
+        /** Must not run concurrently with reads of this version, or before them. */
+        void release() {
+            lock.readLock().lock();
+            try {
+                if (!closed && snapshot != null && snapshots.remove(snapshot)) {
+                    db.releaseSnapshot(snapshot);
+                }
+            } finally {
+                lock.readLock().unlock();
+            }
+        }
+    }
+
+    private static List<Row<byte[], byte[]>> collect(
+            RocksIterator cursor, boolean descending, int limit) throws RocksDBException {
+        List<Row<byte[], byte[]>> page = new ArrayList<>();
+        long bytes = 0;
+        Runnable start = descending ? cursor::seekToLast : cursor::seekToFirst;
+        Runnable step = descending ? cursor::prev : cursor::next;
+        for (start.run(); cursor.isValid(); step.run()) {
+            Row<byte[], byte[]> row = new Row<>(cursor.key(), cursor.value());
+            page.add(row);
+            bytes += row.key().length + row.value().length + ROW_OVERHEAD_BYTES;
+            if (page.size() == limit || bytes >= PAGE_BYTES) {
+                break;
+            }
+        }
+        cursor.status(); // a read error also ends the iteration
+        return page;
+    }
+
+    /** Waits for running calls. RocksDB flushes if it can; otherwise the Raft log has the rest. */
+    void close() {
+        memory.remove(this);
+        lock.writeLock().lock();
+        try {
+            if (!closed) {
+                closed = true;
+                snapshots.forEach(db::releaseSnapshot);
+                db.close();
+                options.close();
+            }
+        } finally {
+            lock.writeLock().unlock();
+        }
+    }
+
+    private interface NativeCall<T> {
+        T call() throws RocksDBException;
+    }
+
+    private interface NativeAction {
+        void run() throws RocksDBException;
+    }
+
+    private void run(NativeAction action) throws IOException {
+        call(
+                () -> {
+                    action.run();
+                    return true;
+                });
+    }
+
+    private <T> T unchecked(NativeCall<T> action) {
+        try {
+            return call(action);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private <T> T call(NativeCall<T> action) throws IOException {
+        lock.readLock().lock();
+        try {
+            if (closed) {
+                throw new IllegalStateException("the database in " + path + " is closed");
+            }
+            return action.call();
+        } catch (RocksDBException e) {
+            throw new IOException("the database in " + path + " failed: " + e.getMessage(), e);
+        } finally {
+            lock.readLock().unlock();
+        }
+    }
+}

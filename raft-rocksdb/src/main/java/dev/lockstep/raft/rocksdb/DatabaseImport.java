@@ -1,0 +1,62 @@
+package dev.lockstep.raft.rocksdb;
+
+import dev.lockstep.raft.spi.Directories;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.rocksdb.Checkpoint;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+
+/** Creates a store from a plain RocksDB database. */
+final class DatabaseImport {
+    private DatabaseImport() {}
+
+    static void run(RocksDB source, Path directory) throws IOException {
+        if (!source.isOwningHandle()) {
+            throw new IllegalStateException("the database to import is closed");
+        }
+        StoreDirectory files = new StoreDirectory(directory);
+        if (!Directories.isEmpty(directory)) {
+            throw new IOException(
+                    "cannot import into "
+                            + directory
+                            + ", which is not empty. Nothing was changed");
+        }
+        Path target = files.next();
+        try (Checkpoint checkpoint = Checkpoint.create(source)) {
+            checkpoint.createCheckpoint(target.toString());
+            addHash(target);
+        } catch (RocksDBException | IOException | UncheckedIOException e) {
+            StoreDirectory.delete(target);
+            throw new IOException(
+                    "cannot import the database. It must have one column family, the default comparator and no merge operands: "
+                            + e.getMessage(),
+                    e);
+        }
+        files.activate(target);
+    }
+
+    private static void addHash(Path path) throws IOException {
+        Database database = new Database(path, RocksMemory.shared(), true);
+        try {
+            Scan scan =
+                    new Scan(
+                            database.latest(),
+                            Collections.emptyNavigableMap(),
+                            KeyRange.ALL,
+                            false);
+            long hash = 0;
+            for (var row = scan.next(); row != null; row = scan.next()) {
+                hash += RowHash.of(row.key(), row.value());
+            }
+            database.write(Map.of(), List.of(), hash);
+            database.sync();
+        } finally {
+            database.close();
+        }
+    }
+}

@@ -1,0 +1,117 @@
+package dev.lockstep.raft.rocksdb;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.LRUCache;
+import org.rocksdb.RocksDB;
+import org.rocksdb.WriteBufferManager;
+
+/**
+ * A budget of native memory that any number of stores share: one block cache, which also holds
+ * indexes and filters, and is charged for write buffers of up to half its size. Memory is allocated
+ * on demand and freed when the last store closes. Thread-safe.
+ */
+public final class RocksMemory {
+    private static final long MIN_BYTES = 8L << 20;
+    private static final RocksMemory SHARED = new RocksMemory(256L << 20);
+
+    private final long bytes;
+    private final Set<Database> databases = ConcurrentHashMap.newKeySet();
+    private final AtomicLong writtenBytes = new AtomicLong();
+    private @Nullable Allocation allocation;
+    private int users;
+
+    record Allocation(LRUCache cache, WriteBufferManager buffers) {}
+
+    private RocksMemory(long bytes) {
+        this.bytes = bytes;
+    }
+
+    /** Returns the budget of all stores in this process that were given no other: 256 MiB. */
+    public static RocksMemory shared() {
+        return SHARED;
+    }
+
+    /**
+     * Creates a separate budget.
+     *
+     * @throws IllegalArgumentException if it is less than 8 MiB
+     */
+    public static RocksMemory ofBytes(long bytes) {
+        if (bytes < MIN_BYTES) {
+            throw new IllegalArgumentException(
+                    "the memory budget must be at least 8 MiB: " + bytes + " bytes");
+        }
+        return new RocksMemory(bytes);
+    }
+
+    /** Returns the size of the budget. */
+    public long limitBytes() {
+        return bytes;
+    }
+
+    /** Returns the memory that cached blocks and write buffers use now. */
+    public synchronized long usedBytes() {
+        return allocation == null ? 0 : allocation.cache().getUsage();
+    }
+
+    /** Half of the write buffers take writes while the other half are being flushed. */
+    long activeBufferBytes() {
+        return bytes / 4;
+    }
+
+    synchronized Allocation acquire() {
+        if (allocation == null) {
+            RocksDB.loadLibrary();
+            LRUCache cache = new LRUCache(bytes, -1, false, 0.5);
+            allocation = new Allocation(cache, new WriteBufferManager(bytes / 2, cache));
+        }
+        users++;
+        return allocation;
+    }
+
+    synchronized void release() {
+        if (--users == 0 && allocation != null) {
+            allocation.buffers().close();
+            allocation.cache().close();
+            allocation = null;
+        }
+    }
+
+    void add(Database database) {
+        databases.add(database);
+    }
+
+    void remove(Database database) {
+        databases.remove(database);
+    }
+
+    /**
+     * Flushes the largest write buffers when there are too many. RocksDB flushes only the database
+     * that is being written, so idle stores would keep the budget and a busy one would flush at
+     * every write.
+     */
+    void onWrite(long size) {
+        if (writtenBytes.addAndGet(size) < activeBufferBytes() / 8) {
+            return;
+        }
+        writtenBytes.set(0);
+        record Buffer(Database database, long bytes) {}
+        List<Buffer> smallestFirst =
+                databases.stream()
+                        .map(database -> new Buffer(database, database.activeBufferBytes()))
+                        .sorted(Comparator.comparingLong(Buffer::bytes))
+                        .toList();
+        long total = 0;
+        for (Buffer buffer : smallestFirst) {
+            total += buffer.bytes();
+            if (total > activeBufferBytes()) {
+                buffer.database().startFlush();
+            }
+        }
+    }
+}

@@ -1,0 +1,204 @@
+package dev.lockstep.raft.rocksdb;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.Codecs;
+import dev.lockstep.raft.node.TypedStateMachine;
+import dev.lockstep.raft.spi.CheckpointStateMachine;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.Note;
+import dev.lockstep.raft.spi.PreparedQuery;
+import dev.lockstep.raft.spi.ScheduledCommand;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.RocksDB;
+
+/**
+ * A state machine whose state is an ordered key-value store in RocksDB. Implement {@link
+ * #apply(Object, Transaction)} and {@link #read(Object, ReadView)}, and <b>keep all state in the
+ * store</b>: fields are neither saved nor replicated.
+ *
+ * <p>The host opens the store. Close the state machine after the host, or after its group has
+ * stopped.
+ *
+ * @param <C> the type of commands
+ * @param <Q> the type of queries
+ * @param <R> the type of the results of both
+ */
+public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q, R>
+        implements CheckpointStateMachine, Closeable {
+    /** The codecs of a state machine whose commands, queries and results are raw bytes. */
+    public static final Codecs<Payload, Payload, Payload> RAW =
+            new Codecs<>(Table.BYTES, Table.BYTES, Table.BYTES);
+
+    private final Path checkpoints;
+    private final Store store;
+
+    /** Creates a state machine that uses {@link RocksMemory#shared}. */
+    protected RocksStateMachine(Codecs<C, Q, R> codecs, Path directory) {
+        this(codecs, directory, RocksMemory.shared());
+    }
+
+    /**
+     * Creates a state machine. No file is touched before {@link #open}.
+     *
+     * @param directory this replica's own directory, which is created if necessary
+     * @param memory the budget of native memory, usually the same for all groups of a host
+     */
+    protected RocksStateMachine(Codecs<C, Q, R> codecs, Path directory, RocksMemory memory) {
+        super(codecs);
+        checkpoints = directory.resolve("checkpoints");
+        store = new Store(directory, Objects.requireNonNull(memory, "memory"));
+    }
+
+    /**
+     * Creates a store with the rows of a plain RocksDB database, from which a group can be founded.
+     * The rows appear in {@link Table#RAW}. They are read once, and their files are shared through
+     * hard links where possible. The source stays usable.
+     *
+     * @param source an open database with one column family, the default comparator and no merge
+     *     operands
+     * @param directory a new or empty directory
+     * @throws IOException if an argument is unsuitable, or copying fails
+     */
+    public static void importDatabase(RocksDB source, Path directory) throws IOException {
+        DatabaseImport.run(source, directory);
+    }
+
+    /**
+     * Applies a committed command. It must be deterministic. An exception halts the replica, so
+     * report an invalid command in the result.
+     *
+     * @return the result for the proposer
+     */
+    protected abstract R apply(C command, Transaction transaction);
+
+    @Override
+    protected final R apply(C command, Command entry, EventSink events) {
+        Transaction transaction = new Transaction(store.batch(), entry, events);
+        try {
+            return apply(command, transaction);
+        } finally {
+            transaction.end();
+        }
+    }
+
+    /** Evaluates a query. An exception fails only this read. */
+    protected abstract R read(Q query, ReadView view);
+
+    @Override
+    protected final R read(Q query) {
+        ReadView view = view();
+        try {
+            return read(query, view);
+        } finally {
+            view.end();
+        }
+    }
+
+    /**
+     * Returns whether a query runs on another thread, on a fixed view, while commands continue.
+     * Return true for long scans. The default is false, which is faster for a lookup.
+     */
+    protected boolean isConcurrent(Q query) {
+        return false;
+    }
+
+    @Override
+    protected final @Nullable PreparedQuery<R> prepareRead(Q query) {
+        return isConcurrent(query) ? store.prepare(view -> read(query, view)) : null;
+    }
+
+    /**
+     * Returns the earliest deadline in the state and the command that the leader proposes then, or
+     * {@code null} (the default) if there is none. The rules of {@link
+     * dev.lockstep.raft.spi.StateMachine#nextScheduledPayload} apply.
+     */
+    protected @Nullable ScheduledCommand<C> nextScheduledCommand(ReadView view) {
+        return null;
+    }
+
+    @Override
+    protected final @Nullable ScheduledCommand<C> nextScheduledCommand() {
+        ReadView view = view();
+        try {
+            return nextScheduledCommand(view);
+        } finally {
+            view.end();
+        }
+    }
+
+    private ReadView view() {
+        Batch batch = store.batch();
+        return new ReadView(batch, batch.changes());
+    }
+
+    /**
+     * Returns the running hash of all stored keys and values. Override it to return an empty value
+     * while the releases in a group encode rows differently.
+     */
+    @Override
+    public OptionalLong stateHash() {
+        return OptionalLong.of(store.batch().hash());
+    }
+
+    @Override
+    public final OptionalLong stateBytes() {
+        try {
+            return OptionalLong.of(store.batch().database().sizeBytes());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public final List<Note> open() throws IOException {
+        return store.open();
+    }
+
+    @Override
+    public final void commit(List<Note> notes) throws IOException {
+        store.commit(notes);
+    }
+
+    @Override
+    public final void sync() throws IOException {
+        store.sync();
+    }
+
+    @Override
+    public final void clear() throws IOException {
+        store.stage(null);
+        store.commit(List.of());
+    }
+
+    @Override
+    public final Path checkpointDirectory() {
+        return checkpoints;
+    }
+
+    @Override
+    public final void checkpoint(Path target) throws IOException {
+        store.batch().database().checkpoint(target);
+    }
+
+    @Override
+    public final void restoreCheckpoint(Path source) throws IOException {
+        store.stage(Objects.requireNonNull(source, "source"));
+    }
+
+    /**
+     * Closes the store and frees its native memory. Thread-safe and idempotent. Any later use, also
+     * by a running query, throws {@link IllegalStateException}.
+     */
+    @Override
+    public void close() {
+        store.close();
+    }
+}

@@ -1,0 +1,130 @@
+package dev.lockstep.raft.rocksdb;
+
+import dev.lockstep.raft.spi.Directories;
+import dev.lockstep.raft.spi.FileSnapshot;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The files of a store. Each restore creates a database {@code db-N}, and the file {@code ACTIVE}
+ * names the one that counts. Replacing that file is the atomic switch; any other database is a
+ * leftover.
+ */
+final class StoreDirectory {
+    private static final String PREFIX = "db-";
+    private static final Pattern DATABASE = Pattern.compile(PREFIX + "[0-9]{1,18}");
+
+    private final Path root;
+    private final Path pointer;
+    private long lastNumber;
+
+    StoreDirectory(Path directory) throws IOException {
+        createDurably(directory.toAbsolutePath());
+        root = directory.toRealPath(); // within a process, RocksDB locks by name
+        pointer = root.resolve("ACTIVE");
+        if (Files.exists(root.resolve("CURRENT"))) {
+            throw new IOException(
+                    root
+                            + " holds a plain RocksDB database, which was not changed. Copy it to a new directory with RocksStateMachine.importDatabase");
+        }
+    }
+
+    private static void createDurably(Path directory) throws IOException {
+        Path parent = directory.getParent();
+        if (parent != null && !Files.isDirectory(directory)) {
+            createDurably(parent);
+            Files.createDirectories(directory);
+            Directories.sync(parent);
+        }
+    }
+
+    /** Returns the database that a new store starts with. */
+    Path first() {
+        return root.resolve(PREFIX + 0);
+    }
+
+    /** Returns an unused path for a database. */
+    Path next() {
+        Path path;
+        do {
+            path = root.resolve(PREFIX + ++lastNumber);
+        } while (Files.exists(path));
+        return path;
+    }
+
+    /** Returns the active database, or null if the store is new. */
+    @Nullable Path active() throws IOException {
+        if (Files.notExists(pointer)) {
+            if (!databasesOtherThan(first()).isEmpty()) {
+                throw new IOException(
+                        pointer
+                                + " is missing: an import did not finish, or the file was deleted. Import into an empty directory, or replace this replica");
+            }
+            return null;
+        }
+        String name = Files.readString(pointer, StandardCharsets.ISO_8859_1).strip();
+        if (!DATABASE.matcher(name).matches() || !Files.isDirectory(root.resolve(name))) {
+            throw new IOException(
+                    pointer + " names no database. Nothing was changed; replace this replica");
+        }
+        return root.resolve(name);
+    }
+
+    void activate(Path database) throws IOException {
+        Path temporary = root.resolve("ACTIVE.tmp");
+        Files.writeString(temporary, database.getFileName() + "\n");
+        force(temporary);
+        Directories.sync(root);
+        Files.move(temporary, pointer, StandardCopyOption.ATOMIC_MOVE);
+        Directories.sync(root);
+    }
+
+    List<Path> databasesOtherThan(Path database) throws IOException {
+        return Directories.list(root).stream()
+                .filter(path -> DATABASE.matcher(path.getFileName().toString()).matches())
+                .filter(path -> !path.equals(database))
+                .toList();
+    }
+
+    /** Creates a database from a checkpoint, sharing the files that RocksDB never changes. */
+    static void copy(Path checkpoint, Path target) throws IOException {
+        Files.createDirectory(target);
+        for (Path file : Directories.list(checkpoint)) {
+            String name = file.getFileName().toString();
+            Path copy = target.resolve(name);
+            boolean immutable = name.endsWith(".sst") || name.endsWith(".blob");
+            if (!immutable || !link(copy, file)) {
+                Files.copy(file, copy);
+            }
+            force(copy);
+        }
+        Directories.sync(target);
+    }
+
+    private static boolean link(Path link, Path file) {
+        try {
+            Files.createLink(link, file);
+            return true;
+        } catch (IOException | UnsupportedOperationException noHardLinks) {
+            return false;
+        }
+    }
+
+    private static void force(Path file) throws IOException {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            channel.force(true);
+        }
+    }
+
+    static void delete(Path database) {
+        FileSnapshot.ofOwn(database).close();
+    }
+}

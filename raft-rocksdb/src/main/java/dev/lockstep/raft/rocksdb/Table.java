@@ -1,0 +1,82 @@
+package dev.lockstep.raft.rocksdb;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.Codec;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A typed, ordered map within a store. A table holds no data, so declare it as a constant.
+ *
+ * <p>Rows are ordered by the unsigned bytes of their encoded keys. Both codecs must encode a value
+ * to the same bytes on every replica, because replicas compare the stored bytes.
+ *
+ * @param <K> the type of keys
+ * @param <V> the type of values
+ */
+public final class Table<K, V> {
+    /** Encodes text as UTF-8, which orders it by code point. */
+    public static final Codec<String> STRING = Codec.of(Payload::of, Payload::asString);
+
+    /** Encodes numbers in numeric order, including negative ones. */
+    public static final Codec<Long> LONG =
+            Codec.of(n -> Payload.of(n ^ Long.MIN_VALUE), bytes -> bytes.asLong() ^ Long.MIN_VALUE);
+
+    /** Leaves bytes unchanged. */
+    public static final Codec<Payload> BYTES = Codec.of(bytes -> bytes, bytes -> bytes);
+
+    /** The whole store as it is in RocksDB, including the rows of all named tables. */
+    public static final Table<Payload, Payload> RAW = new Table<>("", BYTES, BYTES);
+
+    private final byte[] prefix;
+    private final Codec<K> keys;
+    private final Codec<V> values;
+
+    private Table(String prefix, Codec<K> keys, Codec<V> values) {
+        this.prefix = prefix.getBytes(StandardCharsets.UTF_8);
+        this.keys = Objects.requireNonNull(keys, "keys");
+        this.values = Objects.requireNonNull(values, "values");
+    }
+
+    /**
+     * Declares a table, whose stored keys start with its name and a slash.
+     *
+     * @throws IllegalArgumentException if the name is empty or contains a slash
+     */
+    public static <K, V> Table<K, V> of(String name, Codec<K> keys, Codec<V> values) {
+        if (name.isEmpty() || name.contains("/")) {
+            throw new IllegalArgumentException(
+                    "a table name must not be empty or contain a slash: '" + name + "'");
+        }
+        return new Table<>(name + "/", keys, values);
+    }
+
+    byte[] encodeKey(K key) {
+        Payload encoded = keys.encode(Objects.requireNonNull(key, "key"));
+        return ByteBuffer.allocate(prefix.length + encoded.size())
+                .put(prefix)
+                .put(encoded.asByteBuffer())
+                .array();
+    }
+
+    byte[] encodeValue(V value) {
+        return values.encode(Objects.requireNonNull(value, "value")).toByteArray();
+    }
+
+    V decodeValue(byte[] value) {
+        return values.decode(Payload.wrap(value));
+    }
+
+    Row<K, V> decode(Row<byte[], byte[]> row) {
+        return new Row<>(
+                keys.decode(Payload.wrap(row.key()).from(prefix.length)), decodeValue(row.value()));
+    }
+
+    KeyRange range(@Nullable K from, @Nullable K to) {
+        return new KeyRange(
+                from == null ? prefix : encodeKey(from),
+                to == null ? KeyRange.startingWith(prefix).to() : encodeKey(to));
+    }
+}

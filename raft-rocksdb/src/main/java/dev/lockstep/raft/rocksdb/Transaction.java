@@ -1,0 +1,59 @@
+package dev.lockstep.raft.rocksdb;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.EventSink;
+
+/**
+ * The reads and writes of one command. Reads see all earlier writes, and a running scan sees writes
+ * to the keys that it has not reached yet. Writes stay on the heap until they are committed
+ * atomically.
+ */
+public final class Transaction extends ReadView {
+    private final Batch batch;
+    private final Command entry;
+    private final EventSink events;
+
+    Transaction(Batch batch, Command entry, EventSink events) {
+        super(batch, batch.changes());
+        this.batch = batch;
+        this.entry = entry;
+        this.events = events;
+    }
+
+    /** Returns the command's log position and timestamp. */
+    public Command entry() {
+        return entry;
+    }
+
+    /** Returns the sink that publishes the command's events to subscribers. */
+    public EventSink events() {
+        return events;
+    }
+
+    /** Inserts or replaces a row of {@link Table#RAW}. */
+    public void put(Payload key, Payload value) {
+        put(Table.RAW, key, value);
+    }
+
+    /** Inserts or replaces a row. */
+    public <K, V> void put(Table<K, V> table, K key, V value) {
+        byte[] encoded = table.encodeKey(key);
+        batch.replace(encoded, lookUp(encoded), table.encodeValue(value));
+    }
+
+    /** Deletes a row of {@link Table#RAW}, and returns whether it existed. */
+    public boolean delete(Payload key) {
+        return delete(Table.RAW, key);
+    }
+
+    /** Deletes a row, and returns whether it existed. */
+    public <K> boolean delete(Table<K, ?> table, K key) {
+        byte[] encoded = table.encodeKey(key);
+        byte[] old = lookUp(encoded);
+        if (old != null) {
+            batch.replace(encoded, old, null);
+        }
+        return old != null;
+    }
+}
