@@ -22,6 +22,7 @@ import dev.lockstep.raft.message.ReplicaClosed;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.HardState;
+import dev.lockstep.raft.model.InitialStore;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
@@ -149,6 +150,11 @@ public final class RaftCore {
      */
     public void requireSnapshot() {
         state.requireSnapshot();
+    }
+
+    /** Describes a durable state machine's store for bootstrap. Called before any event. */
+    public void setInitialStore(InitialStore store) {
+        state.bootstrap.setStore(store);
     }
 
     /** Handles one event on a host whose log time equals its wall clock. */

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.message;
 
 import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.InitialStore;
 import dev.lockstep.raft.model.NodeId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  *     It is {@code null} unless the record is complete, and from versions that lack the field
  * @param commands what the sender knows of application commands in its history
  * @param topic what the message is about, beyond the sender's state
+ * @param store describes the sender's store while it has no record
  */
 public record FoundingState(
         List<NodeId> initialNodes,
@@ -23,7 +25,8 @@ public record FoundingState(
         boolean answer,
         @Nullable List<NodeId> serving,
         Commands commands,
-        Topic topic)
+        Topic topic,
+        InitialStore store)
         implements Message {
     /** Says whether a history has application commands. */
     public enum Commands {
@@ -54,6 +57,17 @@ public record FoundingState(
         serving = serving == null ? null : List.copyOf(serving);
     }
 
+    /** Creates a message that does not describe the sender's store. */
+    public FoundingState(
+            List<NodeId> initialNodes,
+            @Nullable Founding founding,
+            boolean answer,
+            @Nullable List<NodeId> serving,
+            Commands commands,
+            Topic topic) {
+        this(initialNodes, founding, answer, serving, commands, topic, InitialStore.UNKNOWN);
+    }
+
     /** Creates a message that does not say whether the sender's history has commands. */
     public FoundingState(
             List<NodeId> initialNodes,
@@ -70,7 +84,7 @@ public record FoundingState(
 
     /** Returns a copy with another topic. */
     public FoundingState with(Topic other) {
-        return new FoundingState(initialNodes, founding, answer, serving, commands, other);
+        return new FoundingState(initialNodes, founding, answer, serving, commands, other, store);
     }
 
     @Override

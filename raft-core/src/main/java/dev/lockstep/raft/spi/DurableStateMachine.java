@@ -10,8 +10,8 @@ import java.util.OptionalLong;
  * A state machine that persists its own state, for example in an embedded database (§5.2 of the
  * Raft dissertation). On restart it resumes from its store, instead of restoring a snapshot and
  * replaying the log after it. Routine snapshots are cheap because they only refer to the store. A
- * full snapshot is written only for a backup, or for a replica that lags too far to catch up from
- * the log.
+ * full snapshot is written only for a backup, a new member, or a replica that lags too far to catch
+ * up from the log.
  *
  * <h2>Batches</h2>
  *
@@ -50,10 +50,25 @@ public interface DurableStateMachine extends StateMachine {
      * {@code docs/guides/snapshots.md} for how to handle this.
      *
      * @return all stored notes, in any order. The list is empty if the store is new, cleared or
-     *     partially restored; the state machine must then be in its initial state
+     *     partially restored; the state machine must then be in its initial state, or hold
+     *     {@linkplain #hasExistingData existing data}
      * @throws IOException if the store cannot be read; the replica fails to open
      */
     List<Note> open() throws IOException;
+
+    /**
+     * Returns whether the store holds data from before it was replicated. Called after an {@link
+     * #open} that returned no notes. A new group starts from that data and sends it to all members.
+     * A group that already exists refuses the store.
+     *
+     * <p>The default is false. Lockstep can then recognize existing data only by {@link
+     * #stateHash}.
+     *
+     * @throws IOException if the store cannot be read; the replica fails to open
+     */
+    default boolean hasExistingData() throws IOException {
+        return false;
+    }
 
     /**
      * Commits all changes since the previous commit, including a restored state, together with the

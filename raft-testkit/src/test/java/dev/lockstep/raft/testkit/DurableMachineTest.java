@@ -351,7 +351,7 @@ class DurableMachineTest {
                 .until(() -> groups.get("n3").status().fault() != null);
         get(groups.get("n1").changeMembers(MembershipChange.builder().replace("n3").build()));
         assertThat(sumOn("n3")).isEqualTo(6);
-        assertThat(machine.applied.get()).as("from the first entry").isEqualTo(6);
+        assertThat(machine.applied.get()).as("the state came in a snapshot").isZero();
     }
 
     @Test

@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.InitialStore;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.MembershipFormat;
 import dev.lockstep.raft.model.NodeId;
@@ -37,6 +38,9 @@ import org.jspecify.annotations.Nullable;
  * as a non-member until it is added. That is the only option for a replica that was reset after
  * losing state, since it may have bootstrapped the group before.
  *
+ * <p>If a store has existing data, the record names its replica as the only voter, as after a
+ * restore. See {@link StoreAdoption}.
+ *
  * <p>The initial voters of a group that follows the cluster can change until there is a record.
  * Each still holds at most one record, and a record still needs all of its voters.
  */
@@ -53,6 +57,10 @@ public final class BootstrapRole extends RoleState {
     /** The connected hosts, and those that stayed silent during a long connection. */
     private final TreeSet<NodeId> connected = new TreeSet<>();
 
+    /** The stores that the newcomers reported. */
+    private final TreeMap<NodeId, InitialStore> stores = new TreeMap<>();
+
+    private final StoreAdoption adoption;
     private final NewGroupEvidence evidence = new NewGroupEvidence();
     private boolean servesOtherGroup;
 
@@ -66,6 +74,7 @@ public final class BootstrapRole extends RoleState {
 
     BootstrapRole(RaftState state, RoleManager roles) {
         super(state, roles);
+        adoption = new StoreAdoption(state, roles);
         begin();
         if (state.bootstrap.held() != null) {
             confirmed.put(
@@ -129,11 +138,24 @@ public final class BootstrapRole extends RoleState {
         return Role.FOUNDING;
     }
 
-    /** Makes all voters of a restore voters in the log, before any of them can lead. */
     @Override
     public void onEnter() {
+        promoteLearners();
+    }
+
+    @Override
+    public void beforeDrain() {
+        if (adoption.isPending()) {
+            adoption.advance();
+        } else if (state.log.lastIndex() == 1) {
+            promoteLearners();
+        }
+    }
+
+    /** Makes all initial voters of a restore or adoption voters, before any of them can lead. */
+    private void promoteLearners() {
         Founding held = state.bootstrap.held();
-        if (held == null || !holdsRestoredData()) {
+        if (held == null || !holdsRestoredData() || adoption.isPending()) {
             return;
         }
         Membership all = Membership.ofVoters(held.initial().replicas());
@@ -163,6 +185,7 @@ public final class BootstrapRole extends RoleState {
         nextRoundNanos = state.env.now() + waitNanos;
         waitNanos = Math.min(2 * waitNanos, longestNanos);
         tryCreateRecord();
+        adoption.retry();
         finish();
         for (NodeId node : participants()) {
             sendState(node);
@@ -239,7 +262,7 @@ public final class BootstrapRole extends RoleState {
 
     @Override
     public void onDurable() {
-        // This role persists only the bootstrap record, so that record is now durable.
+        // The first persist of this role includes the bootstrap record.
         confirmed.put(state.env.self().node(), state.env.self());
         finish();
     }
@@ -248,6 +271,7 @@ public final class BootstrapRole extends RoleState {
         if (theirs.initialNodes().equals(state.bootstrap.initialNodes())) {
             boolean waited = !knowsInitialVoters();
             newcomers.put(from.node(), from);
+            stores.put(from.node(), theirs.store());
             if (waited && isCoordinator() && knowsInitialVoters()) {
                 askAgain();
             }
@@ -305,7 +329,16 @@ public final class BootstrapRole extends RoleState {
                                         + "directories."));
                 return;
             }
-            hold(new Founding(uuid, Membership.ofVoters(voters), false));
+            stores.put(state.env.self().node(), state.bootstrap.store());
+            FounderStores compared =
+                    new FounderStores(
+                            voters, v -> stores.getOrDefault(v.node(), InitialStore.UNKNOWN));
+            Fault conflict = compared.conflict();
+            if (conflict != null) {
+                roles.halt(conflict);
+                return;
+            }
+            hold(new Founding(uuid, compared.membership(), false));
         }
     }
 
@@ -317,6 +350,10 @@ public final class BootstrapRole extends RoleState {
             }
         } else if (state.env.self().equals(listed) && theirs.complete()) {
             roles.halt(reverted(state.env.self(), from));
+        } else if (state.bootstrap.store().hasData()
+                && (theirs.complete() || state.env.self().equals(listed))
+                && StoreAdoption.ignoresStoreOf(state.env.self(), theirs)) {
+            roles.halt(StoreAdoption.ignored(state.env.self()));
         } else if (state.env.self().equals(listed)) {
             hold(new Founding(theirs.uuid(), theirs.initial(), false));
         } else if (theirs.complete()) {
@@ -358,7 +395,7 @@ public final class BootstrapRole extends RoleState {
                                 : " run the same restore into an empty directory, and start it from that."));
     }
 
-    /** Returns whether {@link RestoreRole} created the record. No other has learners. */
+    /** Returns whether the record is of a restore or an adoption. No other has learners. */
     private static boolean isRestored(@Nullable Founding founding) {
         return founding != null && !founding.initial().learners().isEmpty();
     }
@@ -410,7 +447,12 @@ public final class BootstrapRole extends RoleState {
     }
 
     private void complete() {
-        if (holdsRestoredData() && state.disk.durableIndex() < state.log.lastIndex()) {
+        if (adoption.isPending()) {
+            return;
+        }
+        if (holdsRestoredData()
+                && (!state.configurations.membership().learners().isEmpty()
+                        || state.disk.durableIndex() < state.log.lastIndex())) {
             return; // without its last entry, this replica would restart as the sole voter
         }
         state.bootstrap.complete();

@@ -31,6 +31,7 @@ import dev.lockstep.raft.core.state.KnownLeader;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.RoleTransitions;
 import dev.lockstep.raft.core.state.TermState;
+import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
@@ -145,9 +146,18 @@ public final class RaftState {
         requiresSnapshot = true;
     }
 
-    /** Returns whether the snapshot of {@link #requireSnapshot} has yet to be installed. */
+    /** Returns whether the replica needs a snapshot before it accepts entries. */
     public boolean awaitsFirstSnapshot() {
-        return requiresSnapshot && log.base().index() == 0;
+        return (requiresSnapshot || joinsWithStore()) && log.base().index() == 0;
+    }
+
+    /** Its store, or those of the initial voters, may hold unreported data that no entry has. */
+    private boolean joinsWithStore() {
+        if (log.lastIndex() > 0 || env.durableState() == null) {
+            return false;
+        }
+        Founding held = bootstrap.held();
+        return held != null && !held.initial().contains(env.self());
     }
 
     /**

@@ -2,6 +2,7 @@ package dev.lockstep.raft.core.state;
 
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.InitialStore;
 import dev.lockstep.raft.model.NodeId;
 import java.util.List;
 import java.util.TreeSet;
@@ -22,6 +23,7 @@ public final class BootstrapState {
 
     private @Nullable Founding held;
     private boolean dirty;
+    private InitialStore store = InitialStore.UNKNOWN;
 
     public BootstrapState(
             List<NodeId> initialNodes,
@@ -43,6 +45,14 @@ public final class BootstrapState {
 
     public List<NodeId> initialNodes() {
         return initialNodes;
+    }
+
+    public InitialStore store() {
+        return store;
+    }
+
+    public void setStore(InitialStore store) {
+        this.store = store;
     }
 
     public boolean mayBootstrap() {
@@ -133,7 +143,8 @@ public final class BootstrapState {
                 isResponse,
                 isComplete() ? serving : null,
                 isComplete() ? commands : FoundingState.Commands.UNREPORTED,
-                FoundingState.Topic.RECORD);
+                FoundingState.Topic.RECORD,
+                held == null ? store : InitialStore.UNKNOWN);
     }
 
     /** Makes the next drain persist the record again, if there is one. */

@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.InitialStore;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.DurableStateMachine;
@@ -36,6 +37,7 @@ public final class DurableMachineState {
      */
     private boolean obsolete;
 
+    private InitialStore initialStore = InitialStore.UNKNOWN;
     private LogPosition reached;
 
     /** The results of all session commands after this index are stored. */
@@ -62,6 +64,15 @@ public final class DurableMachineState {
         this.resultsFrom = positionNote.resultsFrom();
         this.results = results;
         this.obsolete = obsolete;
+    }
+
+    void setInitialStore(InitialStore store) {
+        initialStore = store;
+    }
+
+    /** Describes the store as it was opened, if it had no commit yet. */
+    public InitialStore initialStore() {
+        return obsolete ? InitialStore.UNKNOWN : initialStore;
     }
 
     /** Has the state cleared before its next use, even if the store has no notes. */

@@ -1,15 +1,19 @@
 package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.InitialStore;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.backup.RecoveredHistory;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.Note;
 import java.io.IOException;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +44,14 @@ public final class DurableStateOpener {
     public DurableMachineState open() throws IOException {
         List<Note> notes = machine.open();
         PositionNote stored = positionIn(notes);
+        if (stored != null && isOfSurvivor(stored)) {
+            stored =
+                    new PositionNote(
+                            group.key(),
+                            recovered.id().incarnation(),
+                            stored.reached(),
+                            stored.resultsFrom());
+        }
         if (stored != null && !stored.incarnation().equals(recovered.id().incarnation())) {
             if (recovered.beganAnew() == null || stored.groupKey() != group.key()) {
                 throw mismatch(
@@ -62,10 +74,53 @@ public final class DurableStateOpener {
                     new PositionNote(
                             group.key(), recovered.id().incarnation(), LogPosition.ZERO, 0);
             check(stored, recovered.snapshot());
-            return new DurableMachineState(
-                    machine, stored, new SessionResultNotes(), !notes.isEmpty());
+            DurableMachineState state =
+                    new DurableMachineState(
+                            machine, stored, new SessionResultNotes(), !notes.isEmpty());
+            if (notes.isEmpty() && recovered.snapshot() == null) {
+                state.setInitialStore(describeNewStore());
+            }
+            return state;
         }
         return new DurableMachineState(machine, stored, resultsIn(notes), false);
+    }
+
+    /** Returns whether this replica was recovered from the one that wrote the note. */
+    private boolean isOfSurvivor(PositionNote stored) {
+        Founding founding = recovered.founding();
+        return founding != null
+                && stored.groupKey() == group.key()
+                && founding.initial().isVoter(recovered.id())
+                && RecoveredHistory.continues(founding.uuid(), stored.incarnation());
+    }
+
+    private InitialStore describeNewStore() throws IOException {
+        Founding founding = recovered.founding();
+        boolean hasData = machine.hasExistingData();
+        if (hasData && founding != null && !expectsData(founding)) {
+            throw mismatch("it holds existing data, but the group was bootstrapped without it");
+        }
+        return founding != null && founding.complete()
+                ? InitialStore.UNKNOWN
+                : new InitialStore(hasData, initialHash());
+    }
+
+    /** Returns whether the store is being adopted, or is a copy of the adopted one. */
+    private boolean expectsData(Founding founding) {
+        if (founding.initial().learners().contains(recovered.id())) {
+            return recovered.lastIndex() == 0;
+        }
+        return !founding.complete()
+                && recovered.lastIndex() <= 1
+                && founding.initial().voters().equals(List.of(recovered.id()));
+    }
+
+    private OptionalLong initialHash() {
+        try {
+            return machine.stateHash();
+        } catch (RuntimeException e) { // as with a query, no state has changed
+            return OptionalLong.empty();
+        }
     }
 
     /**

@@ -304,6 +304,9 @@ public final class GroupOpener {
                             options,
                             request.seed(),
                             clock.nanoTime());
+            if (state != null) {
+                core.setInitialStore(state.initialStore());
+            }
             replica =
                     new Replica(
                             core,

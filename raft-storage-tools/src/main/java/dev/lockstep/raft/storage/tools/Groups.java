@@ -82,6 +82,11 @@ final class Groups {
      * state machine with its own durable store leaves only recent entries here.
      */
     static void checkFull(GroupId group, RecoveredReplica replica) throws IOException {
+        checkNotWitness(group, replica);
+        checkHoldsState(group, replica);
+    }
+
+    static void checkNotWitness(GroupId group, RecoveredReplica replica) throws IOException {
         if (replica.id().isWitness()) {
             throw new RefusedException(
                     replica.id()
@@ -91,6 +96,10 @@ final class Groups {
                             + "directory of a full replica, or select other groups with "
                             + "--group.");
         }
+    }
+
+    private static void checkHoldsState(GroupId group, RecoveredReplica replica)
+            throws IOException {
         SnapshotMeta snapshot = replica.snapshot();
         if (snapshot != null && hasExternalState(replica)) {
             throw new RefusedException(
@@ -103,7 +112,7 @@ final class Groups {
                             + " has its own durable store, which only that replica can use, and"
                             + " the log after the snapshot is not enough to rebuild it. Nothing"
                             + " was changed. Run 'lockstep backup' against a running host, "
-                            + "or select other groups with --group.");
+                            + "or 'recover' if the group has lost its quorum.");
         }
     }
 

@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.backup.RecoveredHistory;
 import dev.lockstep.raft.runtime.backup.ReplicaData;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
@@ -57,7 +58,7 @@ final class RecoverCommand {
                 if (replica == null) {
                     continue;
                 }
-                Groups.checkFull(group, replica);
+                Groups.checkNotWitness(group, replica);
                 Founding founding = replica.founding();
                 if (founding == null || !founding.complete()) {
                     terminal.print(
@@ -155,6 +156,7 @@ final class RecoverCommand {
                                 + "; members were "
                                 + members(replica);
                 new ReplicaCopier(made.store(), each.getKey())
+                        .withUuid(RecoveredHistory.newUuid(replica))
                         .copyAsNewGroup(
                                 content,
                                 new Renumbering(content.base(), 0, 0),
@@ -194,6 +196,11 @@ final class RecoverCommand {
                         + "after %d will be reused in a higher term. If you use the index alone"
                         + " as a fencing token, use 'export' and 'restore' instead.",
                 replica.lastIndex());
+        if (Groups.hasExternalState(replica)) {
+            terminal.print(
+                    "  KEEP THIS NODE'S STORE: the state is in the state machine's own store, not"
+                            + " in this directory. Start the other hosts with empty stores.");
+        }
         if (members != null && !members.membership().voters().contains(replica.id())) {
             terminal.print(
                     "  This replica is NOT A VOTER, so any entry may be missing. Use "

@@ -37,6 +37,7 @@ final class ReplicaCopier {
     private LogPosition last = LogPosition.ZERO;
     private long timestampMillis;
     private @Nullable Founding provisional;
+    private UUID uuid = UUID.randomUUID();
 
     ReplicaCopier(LogStore target, GroupId group) {
         this.target = target;
@@ -46,6 +47,12 @@ final class ReplicaCopier {
     /** Makes the new group wait for the other voters of a restore, unless the record is null. */
     ReplicaCopier awaiting(@Nullable Founding record) {
         provisional = record;
+        return this;
+    }
+
+    /** Sets the UUID of the new group. */
+    ReplicaCopier withUuid(UUID history) {
+        uuid = history;
         return this;
     }
 
@@ -77,7 +84,7 @@ final class ReplicaCopier {
         ReplicaId self = target.replica(group).id();
         Membership alone = Membership.ofVoters(List.of(self));
         begin(
-                provisional != null ? provisional : new Founding(UUID.randomUUID(), alone, true),
+                provisional != null ? provisional : new Founding(uuid, alone, true),
                 new HardState(term, null, longestPromiseNanos));
         copy(content, renumbering, alone);
         long time = Math.max(System.currentTimeMillis(), timestampMillis);
@@ -150,7 +157,7 @@ final class ReplicaCopier {
                         0,
                         membership,
                         meta.timestampMillis(),
-                        false,
+                        meta.byReference(),
                         meta.withoutCommands());
     }
 

@@ -125,6 +125,49 @@ class OnlineBackupTest {
         assertThat(result.exit()).as(result.err()).isZero();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void recoveryContinuesFromTheSurvivorsStoreAndNoOther(boolean hasSnapshot) throws IOException {
+        Store survivor = new Store(0);
+        Store foreign = new Store(0);
+        for (String cluster : new String[] {"old", "other"}) {
+            try (RaftHost host = host(cluster).start()) {
+                var group = host.open("g", cluster.equals("old") ? survivor : foreign);
+                group.propose(Payload.EMPTY).join();
+                if (hasSnapshot) {
+                    group.snapshot().join();
+                }
+                group.propose(Payload.EMPTY).join();
+            }
+        }
+        recover("old", "unused");
+        recover("unused", "new");
+        try (RaftHost host = host("new").start()) {
+            assertThatThrownBy(host.open("g", foreign).awaitReady()::join)
+                    .hasMessageContaining("does not match");
+        }
+        for (long count = 3; count <= 4; count++) {
+            try (RaftHost host = host("new").start()) {
+                assertThat(host.open("g", survivor).propose(Payload.EMPTY).join().asLong())
+                        .isEqualTo(count);
+            }
+        }
+        assertThat(survivor.restores).isZero();
+    }
+
+    private void recover(String from, String into) {
+        Tool.Result result =
+                Tool.run(
+                        "recover",
+                        root.resolve(from),
+                        "--into",
+                        root.resolve(into),
+                        "--cluster",
+                        into,
+                        "--yes");
+        assertThat(result.exit()).as(result.err()).isZero();
+    }
+
     private Path snapshotFile() throws IOException {
         return Directories.list(root.resolve("old")).stream()
                 .filter(file -> file.getFileName().toString().contains("snap"))

@@ -10,6 +10,7 @@ import dev.lockstep.raft.message.FoundingState.Commands;
 import dev.lockstep.raft.message.FoundingState.Topic;
 import dev.lockstep.raft.message.RequestChange;
 import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.InitialStore;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.MembershipChange.Action;
@@ -20,6 +21,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.transport.netty.wire.Wire;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
@@ -74,6 +76,8 @@ final class MembershipFormats {
         var wire = Wire.FoundingState.newBuilder().setAnswer(message.answer());
         wire.setCommands(COMMANDS.indexOf(message.commands()));
         wire.setTopic(TOPICS.indexOf(message.topic()));
+        wire.setStoreHasData(message.store().hasData());
+        message.store().hash().ifPresent(hash -> wire.setReportsStoreHash(true).setStoreHash(hash));
         message.initialNodes().forEach(node -> wire.addInitialNodes(node.value()));
         List<NodeId> serving = message.serving();
         if (serving != null) {
@@ -101,7 +105,12 @@ final class MembershipFormats {
                         ? wire.getServingList().stream().map(NodeId::of).toList()
                         : null,
                 byCode(COMMANDS, wire.getCommands()),
-                byCode(TOPICS, wire.getTopic()));
+                byCode(TOPICS, wire.getTopic()),
+                new InitialStore(
+                        wire.getStoreHasData(),
+                        wire.getReportsStoreHash()
+                                ? OptionalLong.of(wire.getStoreHash())
+                                : OptionalLong.empty()));
     }
 
     private static <T> T byCode(List<T> values, int code) {

@@ -15,6 +15,7 @@ import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.InitialStore;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
@@ -32,6 +33,7 @@ import java.lang.reflect.Field;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -111,6 +113,25 @@ class FrameCodecTest {
                 // What the connection takes for a malformed frame; anything else fails the test.
                 assertThat(expected.getMessage()).isNotNull();
             }
+        }
+    }
+
+    @Test
+    void absentAndZeroStoreHashesStayDistinct() throws IOException {
+        for (OptionalLong hash :
+                List.of(OptionalLong.empty(), OptionalLong.of(0), OptionalLong.of(-7))) {
+            var state =
+                    new FoundingState(
+                            List.of(),
+                            null,
+                            true,
+                            null,
+                            FoundingState.Commands.UNREPORTED,
+                            FoundingState.Topic.RECORD,
+                            new InitialStore(hash.isEmpty(), hash));
+            Envelope sent = Samples.envelope(new Random(1), state);
+            assertThat(codec.decodeEnvelope(Codec.body(codec.encode(sent))).message())
+                    .isEqualTo(state);
         }
     }
 
