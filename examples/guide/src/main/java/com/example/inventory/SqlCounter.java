@@ -16,11 +16,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A counter whose state is in an H2 database. */
-final class SqlCounter implements DurableStateMachine {
+final class SqlCounter implements DurableStateMachine, AutoCloseable {
     private final Connection db;
     private final Connection checkpoints;
 
-    /** Takes two connections to one database. Close them after the group has stopped. */
+    /** Takes two connections to one database. Call {@link #close} after the group has stopped. */
     SqlCounter(Connection db, Connection checkpoints) throws SQLException {
         this.db = db;
         this.checkpoints = checkpoints;
@@ -91,6 +91,13 @@ final class SqlCounter implements DurableStateMachine {
     @Override
     public void restore(DataInputStream in) throws IOException {
         store(in.readLong()); // the commit that follows ends this transaction
+    }
+
+    @Override
+    public void close() throws SQLException {
+        try (checkpoints) {
+            db.close();
+        }
     }
 
     private long load() {

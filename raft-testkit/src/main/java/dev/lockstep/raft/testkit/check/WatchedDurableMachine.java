@@ -8,6 +8,7 @@ import dev.lockstep.raft.testkit.safety.GroupRecord;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * A {@link WatchedStateMachine} for durable state machines. Each commit stores the index of its
@@ -52,6 +53,11 @@ final class WatchedDurableMachine extends WatchedStateMachine implements Durable
     @Override
     public void sync() throws IOException {
         machine.sync();
+    }
+
+    @Override
+    public OptionalLong stateBytes() {
+        return machine.stateBytes();
     }
 
     @Override

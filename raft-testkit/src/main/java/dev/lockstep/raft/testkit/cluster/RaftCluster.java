@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +51,7 @@ public final class RaftCluster implements AutoCloseable {
     private static final Duration MAX_SKIP = Duration.ofDays(36_500);
 
     private final Environment environment;
+    private final NodeStores stores = new NodeStores();
     private final List<NodeId> all;
     private final List<NodeId> initialVoters;
 
@@ -139,11 +142,29 @@ public final class RaftCluster implements AutoCloseable {
     /**
      * Opens a group on every running node, with the cluster's initial nodes as its initial voters.
      *
-     * @param machine creates a state machine in its initial state each time a replica starts
+     * @param machine creates a state machine in its initial state each time a replica starts. To
+     *     restart a durable one, use {@link #openDurable}
      * @throws IllegalStateException if the group is already open
      */
     public <M extends StateMachine> ReplicatedGroup<M> open(
             String group, Supplier<? extends M> machine) {
+        return openWith(group, node -> machine.get());
+    }
+
+    /**
+     * Opens a group like {@link #open}, with a directory for each replica that outlives its
+     * restarts. A state machine that is {@link AutoCloseable} is closed after its node stops or is
+     * killed. The directories are deleted with the cluster.
+     *
+     * @throws IllegalStateException if the group is already open, or the factory throws
+     */
+    public <M extends DurableStateMachine> ReplicatedGroup<M> openDurable(
+            String group, StoreFactory<? extends M> machine) {
+        return openWith(group, node -> stores.open(node, group, machine));
+    }
+
+    private <M extends StateMachine> ReplicatedGroup<M> openWith(
+            String group, Function<NodeId, ? extends M> machine) {
         if (groups.containsKey(group)) {
             throw new IllegalStateException("group " + group + " is already open in this cluster");
         }
@@ -374,9 +395,17 @@ public final class RaftCluster implements AutoCloseable {
             disturbance.end();
         }
         IOException trouble = new IOException("shutdown failed; see the suppressed exceptions");
-        hosts.forEach((node, host) -> attempt(() -> environment.kill(node, host), trouble));
+        hosts.forEach(
+                (node, host) ->
+                        attempt(
+                                () -> {
+                                    environment.kill(node, host);
+                                    stores.close(node);
+                                },
+                                trouble));
         hosts.clear();
         attempt(() -> environment.close(filesKept), trouble);
+        attempt(stores::delete, trouble);
         if (trouble.getSuppressed().length > 0) {
             throw new UncheckedIOException("the cluster did not close cleanly", trouble);
         }
@@ -401,7 +430,8 @@ public final class RaftCluster implements AutoCloseable {
     }
 
     String diagnostics() {
-        return environment.diagnostics();
+        return environment.diagnostics()
+                + groups().stream().map(ReplicatedGroup::storeAdvice).collect(Collectors.joining());
     }
 
     /** Returns the problems that fail the test even if its body passed. */
@@ -455,6 +485,7 @@ public final class RaftCluster implements AutoCloseable {
         groups.values().forEach(group -> group.ended(id));
         try {
             ending.end(id, host);
+            stores.close(id);
         } catch (IOException e) {
             throw new UncheckedIOException(node + " did not close cleanly", e);
         }

@@ -27,7 +27,6 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +42,7 @@ public final class ReplicatedGroup<M extends StateMachine> {
     private final Environment environment;
     private final String name;
     private final List<NodeId> initialVoters;
-    private final Supplier<? extends M> machine;
+    private final Function<NodeId, ? extends M> machine;
     private final Map<NodeId, Replica<M>> replicas = new ConcurrentSkipListMap<>();
     private volatile boolean durable;
 
@@ -57,7 +56,7 @@ public final class ReplicatedGroup<M extends StateMachine> {
             Environment environment,
             String name,
             List<NodeId> initialVoters,
-            Supplier<? extends M> machine) {
+            Function<NodeId, ? extends M> machine) {
         this.cluster = cluster;
         this.environment = environment;
         this.name = name;
@@ -66,7 +65,7 @@ public final class ReplicatedGroup<M extends StateMachine> {
     }
 
     void openOn(NodeId node, RaftHost host) {
-        M fresh = machine.get();
+        M fresh = machine.apply(node);
         durable = fresh instanceof DurableStateMachine;
         RaftGroup group = environment.open(host, name, initialVoters, fresh);
         replicas.put(node, new Replica<>(group, fresh));
@@ -248,17 +247,30 @@ public final class ReplicatedGroup<M extends StateMachine> {
         Function<? super M, ?> view = differingView;
         List<Command> log = environment.replayableCommands(name);
         // Another instance of a durable state machine might open a replica's store.
-        if (durable || log.isEmpty() || (view == null && !resultsDiffer && !hasDiverged())) {
+        if (durable
+                || log.isEmpty()
+                || (view == null && !resultsDiffer && !hasFault(Fault.Code.STATE_DIVERGED))) {
             return null;
         }
-        return new Subject(machine, new StateComparison((Function<StateMachine, ?>) view, false))
+        return new Subject(
+                        () -> machine.apply(initialVoters.get(0)),
+                        new StateComparison((Function<StateMachine, ?>) view, false))
                 .diagnose(log, environment.replayableQueries(name));
     }
 
-    private boolean hasDiverged() {
+    /** Returns advice if a durable replica has started without its store, otherwise nothing. */
+    String storeAdvice() {
+        return durable && hasFault(Fault.Code.STATE_MISMATCH)
+                ? "\nA restarted replica of "
+                        + name
+                        + " needs its earlier store. Open the group with RaftCluster.openDurable, and keep the store in the given directory."
+                : "";
+    }
+
+    private boolean hasFault(Fault.Code code) {
         return replicas.values().stream()
                 .map(replica -> replica.group.status().fault())
-                .anyMatch(fault -> fault != null && fault.code() == Fault.Code.STATE_DIVERGED);
+                .anyMatch(fault -> fault != null && fault.code() == code);
     }
 
     /** Returns the last log index if all running members have applied it, otherwise 0. */

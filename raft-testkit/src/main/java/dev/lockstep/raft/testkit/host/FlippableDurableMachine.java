@@ -4,6 +4,7 @@ import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.Note;
 import java.io.IOException;
 import java.util.List;
+import java.util.OptionalLong;
 
 /** A {@link FlippableMachine} that persists its own state. */
 final class FlippableDurableMachine extends FlippableMachine implements DurableStateMachine {
@@ -27,6 +28,11 @@ final class FlippableDurableMachine extends FlippableMachine implements DurableS
     @Override
     public void sync() throws IOException {
         machine.sync();
+    }
+
+    @Override
+    public OptionalLong stateBytes() {
+        return machine.stateBytes();
     }
 
     @Override
