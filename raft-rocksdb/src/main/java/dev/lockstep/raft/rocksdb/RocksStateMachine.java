@@ -163,6 +163,11 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
     }
 
     @Override
+    public final boolean hasExistingData() {
+        return store.batch().hash() != 0; // the hash of no rows
+    }
+
+    @Override
     public final void commit(List<Note> notes) throws IOException {
         store.commit(notes);
     }

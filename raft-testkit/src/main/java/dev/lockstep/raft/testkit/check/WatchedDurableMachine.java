@@ -44,6 +44,11 @@ final class WatchedDurableMachine extends WatchedStateMachine implements Durable
     }
 
     @Override
+    public boolean hasExistingData() throws IOException {
+        return machine.hasExistingData();
+    }
+
+    @Override
     public void commit(List<Note> notes) throws IOException {
         List<Note> all = new ArrayList<>(notes);
         all.add(new Note(OWN_KEY, Payload.of(record.appliedBy(node))));

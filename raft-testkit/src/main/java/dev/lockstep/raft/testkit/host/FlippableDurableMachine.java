@@ -21,6 +21,11 @@ final class FlippableDurableMachine extends FlippableMachine implements DurableS
     }
 
     @Override
+    public boolean hasExistingData() throws IOException {
+        return machine.hasExistingData();
+    }
+
+    @Override
     public void commit(List<Note> notes) throws IOException {
         machine.commit(notes);
     }
