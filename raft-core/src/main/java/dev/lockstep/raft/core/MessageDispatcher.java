@@ -68,6 +68,9 @@ final class MessageDispatcher {
             state.snapshotSender().onFetch(from, request);
         } else if (message instanceof SnapshotChunk chunk) {
             state.snapshotFetcher().onChunk(from, chunk);
+            if (chunk.id() == null) {
+                state.snapshotSender().onNoSnapshot(from);
+            }
         } else if (message instanceof FetchEntry request) {
             state.repair().onFetch(from, request);
         } else if (message instanceof EntryCopy copy) {

@@ -109,8 +109,10 @@ final class StorageDispatcher {
             state.snapshotTaker.onTaken(taken.meta(), state.snapshotInstaller());
         } else if (event instanceof SnapshotEvent.Measured measured) {
             state.snapshotTaker.onMeasured(measured.meta(), measured.bytes());
-        } else if (event instanceof SnapshotEvent.Failed) {
-            state.snapshotTaker.onFailed();
+        } else if (event instanceof SnapshotEvent.StoreMeasured store) {
+            state.snapshotTaker.onStoreMeasured(store.stateBytes(), store.usableBytes());
+        } else if (event instanceof SnapshotEvent.Failed failed) {
+            state.snapshotTaker.onFailed(failed.meta());
             if (state.snapshots.isNewestLost()) {
                 state.health.cannotServeSnapshot();
             }
@@ -133,6 +135,8 @@ final class StorageDispatcher {
             state.snapshotFetcher().limitWindow(limited.bytes());
         } else if (event instanceof SnapshotEvent.FetchAdmitted) {
             state.snapshotFetcher().onAdmitted();
+        } else if (event instanceof SnapshotEvent.CopyTurn) {
+            state.snapshotTaker.onCopyTurn();
         } else if (event instanceof SnapshotEvent.FullWanted) {
             state.snapshotTaker.requestFull();
         } else if (event instanceof SnapshotEvent.LogNearLimit) {

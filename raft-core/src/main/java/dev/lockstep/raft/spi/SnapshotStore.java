@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * are discarded.
  *
  * <p>Implementations must be thread-safe and may block. For each group, at most one thread writes
- * and one receives at a time. An {@link IOException} affects only the snapshot concerned, never the
- * log.
+ * and one receives at a time, but see {@link #writesConcurrently}. An {@link IOException} affects
+ * only the snapshot concerned, never the log.
  */
 public interface SnapshotStore {
     /** Returns a group's published snapshots in ascending index order. */
@@ -104,11 +104,33 @@ public interface SnapshotStore {
         return null;
     }
 
+    /**
+     * Returns whether a group may write a snapshot by reference, and delete others, while it writes
+     * a full snapshot of another position. If not (the default), its log is not compacted during a
+     * full snapshot.
+     */
+    default boolean writesConcurrently() {
+        return false;
+    }
+
+    /** Returns the free space for snapshots, or {@link Long#MAX_VALUE} (the default) if unknown. */
+    default long usableBytes() throws IOException {
+        return Long.MAX_VALUE;
+    }
+
     /** The contents of a snapshot that is being written. */
     @FunctionalInterface
     interface Content {
         /** Writes all sections. The store calls {@link SnapshotWriter#finish} afterwards. */
         void writeTo(SnapshotWriter out) throws IOException;
+
+        /**
+         * Checks that enough space remains. A store that knows its free space calls this every few
+         * megabytes.
+         *
+         * @throws IOException to end the write
+         */
+        default void checkSpace(long writtenBytes, long usableBytes) throws IOException {}
 
         /**
          * Returns whether the snapshot should still be published. Called once its data is durable.

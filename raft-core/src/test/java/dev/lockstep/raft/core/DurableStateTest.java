@@ -184,12 +184,14 @@ class DurableStateTest {
     }
 
     @Test
-    void failedSnapshotIsRetriedOnTheNextRequest() {
+    void failedCopyIsRetriedOnceTheOtherMemberFailsToo() {
         CoreProbe leader = leader();
         report(leader, new SnapshotEvent.Taken(take(leader)));
         SnapshotMeta full = work(SnapshotTask.Take.class, fetch(leader)).get(0).meta();
         assertThat(report(leader, new SnapshotEvent.Failed(full))).isEmpty();
         assertThat(leader.sent()).isEmpty();
+        assertThat(work(SnapshotTask.Take.class, fetch(leader))).isEmpty();
+        leader.receive(2, SnapshotChunk.NONE);
         assertThat(work(SnapshotTask.Take.class, fetch(leader))).hasSize(1);
     }
 

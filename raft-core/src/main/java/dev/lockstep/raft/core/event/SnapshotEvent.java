@@ -23,6 +23,12 @@ public sealed interface SnapshotEvent {
     /** Reports the file size of a recovered snapshot, or of one just before {@link Taken}. */
     record Measured(SnapshotMeta meta, long bytes) implements SnapshotEvent {}
 
+    /** Reports a durable state's own estimate of its size, or 0, and the disk's free space. */
+    record StoreMeasured(long stateBytes, long usableBytes) implements SnapshotEvent {}
+
+    /** The turn that {@link SnapshotTask.WantCopyTurn} requested has come. */
+    record CopyTurn() implements SnapshotEvent {}
+
     /** {@link SnapshotTask.Take} failed. */
     record Failed(SnapshotMeta meta) implements SnapshotEvent {}
 

@@ -25,6 +25,9 @@ public sealed interface SnapshotTask {
 
         void drop(Drop work);
 
+        /** Does nothing by default, for a host that hands out no turns. */
+        default void wantCopyTurn(WantCopyTurn work) {}
+
         /** Does nothing by default, because the protocol does not depend on the warning. */
         default void warnOfLag(WarnOfLag work) {}
     }
@@ -113,6 +116,14 @@ public sealed interface SnapshotTask {
         @Override
         public void runOn(Runner runner) {
             runner.warnOfLag(this);
+        }
+    }
+
+    /** Requests a turn for the full copy of a durable state, or gives up one that is unused. */
+    record WantCopyTurn(boolean wanted) implements SnapshotTask {
+        @Override
+        public void runOn(Runner runner) {
+            runner.wantCopyTurn(this);
         }
     }
 

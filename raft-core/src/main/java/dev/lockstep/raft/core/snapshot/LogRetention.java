@@ -8,6 +8,9 @@ import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -18,6 +21,9 @@ import java.util.List;
  * <p>If a link is faster than the writes, the log grows by less than the snapshot's size during the
  * transfer, and the backlog shrinks afterwards. A backlog that grows by more is reported. Retention
  * ends if the backlog reaches a multiple of that, the follower is silent, or space runs short.
+ *
+ * <p>A durable state has frequent snapshots whatever its size. While a member is absent, every
+ * replica therefore retains its log until that is larger than the state.
  */
 final class LogRetention {
     /** The retained log is at most so many times {@code snapshotBytes}, plus the following. */
@@ -27,7 +33,7 @@ final class LogRetention {
     private static final long MAX_STATE_SIZES = 8;
 
     /** The silence, in election timeouts, that does not waste a transfer: a pause or a restart. */
-    private static final long TRANSFER_PATIENCE = 60;
+    static final long TRANSFER_PATIENCE = 60;
 
     private final Environment env;
     private final Outbox outbox;
@@ -36,8 +42,14 @@ final class LogRetention {
     private final SnapshotRole role;
     private List<Lag> lags = List.of();
 
-    /** The size of the last snapshot that contained the state. */
+    /** The size that a durable state reports, or else that of the last full snapshot. */
     private long stateBytes;
+
+    private boolean isSizeReported;
+    private long usableBytes = Long.MAX_VALUE;
+
+    /** Whether a follower has been referred to another member since nobody last lagged. */
+    private boolean delegated;
 
     /** One attempt of a follower to catch up. */
     private static final class Lag {
@@ -75,7 +87,55 @@ final class LogRetention {
     }
 
     void stateMeasured(long bytes) {
-        stateBytes = bytes;
+        stateBytes = isSizeReported ? stateBytes : bytes;
+    }
+
+    void storeMeasured(long reportedBytes, long usableBytes) {
+        this.isSizeReported = reportedBytes > 0;
+        this.stateBytes = isSizeReported ? reportedBytes : stateBytes;
+        this.usableBytes = usableBytes;
+    }
+
+    long stateBytes() {
+        return stateBytes;
+    }
+
+    void sourceDelegated() {
+        delegated = true;
+    }
+
+    /** Returns the highest index that may be compacted without costing an absent member a copy. */
+    long absenceLimit(long snapshot, Membership members) {
+        RaftOptions options = env.options();
+        if (env.durableState() == null
+                || stateBytes == 0
+                || options.snapshotBytes() != RaftOptions.AUTO_SNAPSHOT_BYTES
+                || options.snapshotEntries() > 0
+                || options.keptLogBytes() < RaftOptions.defaults().keptLogBytes()) {
+            return snapshot;
+        }
+        long limit = snapshot;
+        for (ReplicaId member : members.replicas()) {
+            long reached = member.isWitness() ? snapshot : reachedBy(member, snapshot);
+            // The store may share the disk, so most of the free space stays free.
+            if (reached >= log.base().index()
+                    && compaction.between(reached, snapshot)
+                            <= Math.min(stateBytes, usableBytes / 2)) {
+                limit = Math.min(limit, reached);
+            }
+        }
+        return limit;
+    }
+
+    /** Estimates a member's last index. A follower, which may lead next, sees only connections. */
+    private long reachedBy(ReplicaId member, long snapshot) {
+        for (Progress follower : role.followers()) {
+            if (follower.replica.equals(member)) {
+                boolean isKnown = follower.match() > 0 || follower.fetching() != 0;
+                return isKnown ? follower.match() : log.base().index();
+            }
+        }
+        return env.isReachable(member.node()) ? snapshot : log.base().index();
     }
 
     /** Sends the deferred entries, whose followers would need a snapshot after a compaction. */
@@ -109,6 +169,7 @@ final class LogRetention {
                 }
             }
         }
+        delegated &= !lags.isEmpty();
         return released;
     }
 
@@ -166,6 +227,12 @@ final class LogRetention {
             long most =
                     MAX_INTERVALS * env.options().snapshotBytes()
                             + MAX_STATE_SIZES * lag.stateBytes;
+            if (env.durableState() != null && lag.stateBytes == 0 && lag.snapshot != 0) {
+                most = Math.max(most, usableBytes / 2); // the first copy will tell the size
+            }
+            if (env.durableState() != null) {
+                most = Math.min(most, usableBytes); // the store needs free space too
+            }
             if (!lowOnSpace && compaction.between(needed, snapshot) <= most) {
                 limit = Math.min(limit, needed);
                 continue;
@@ -199,7 +266,7 @@ final class LogRetention {
             return follower.match();
         }
         // Another source may serve any snapshot from the base on.
-        return env.options().snapshotsFromFollowers() ? base : follower.fetching();
+        return env.options().snapshotsFromFollowers() || delegated ? base : follower.fetching();
     }
 
     /** Estimates the size of the commands that the follower has to replay. */

@@ -12,6 +12,7 @@ import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +41,9 @@ public final class SnapshotCatalog {
 
     /** The position of the snapshot being taken, or null. */
     private @Nullable LogPosition taking;
+
+    /** The position of the full copy of a durable state that is being written, or null. */
+    private @Nullable LogPosition copying;
 
     /** A durable snapshot, and when a peer last requested it. */
     static final class Held {
@@ -83,7 +87,7 @@ public final class SnapshotCatalog {
 
     /** Returns whether no snapshot is being taken or waits to be installed. */
     public boolean isIdle() {
-        return taking == null && pending == null;
+        return taking == null && copying == null && pending == null;
     }
 
     /** Returns whether a received snapshot waits to be installed. */
@@ -97,6 +101,24 @@ public final class SnapshotCatalog {
 
     void setTaking(@Nullable LogPosition position) {
         taking = position;
+    }
+
+    /** Returns the index of the copy that is being written, or 0. */
+    long copyingIndex() {
+        return copying == null ? 0 : copying.index();
+    }
+
+    void setCopying(@Nullable LogPosition position) {
+        copying = position;
+    }
+
+    /** Adds and pins a copy that newer snapshots have overtaken. */
+    void addOlder(SnapshotMeta meta) {
+        held.removeIf(one -> one.position().equals(meta.position()));
+        Held copy = new Held(meta);
+        copy.pin(env.now());
+        held.add(copy);
+        held.sort(Comparator.comparingLong(one -> one.position().index()));
     }
 
     boolean isEmpty() {
@@ -203,6 +225,7 @@ public final class SnapshotCatalog {
      */
     void dropUnlessNeeded(LogPosition position) {
         if (!position.equals(taking)
+                && !position.equals(copying)
                 && !isPending(position)
                 && held.stream().noneMatch(one -> one.position().equals(position))) {
             outbox.request(new SnapshotTask.Drop(position));
@@ -223,7 +246,10 @@ public final class SnapshotCatalog {
                             old.fetched
                                     && (env.now() - old.fetchedNanos < timeoutNanos
                                             || old.position().index() >= neededFrom);
-                    if (old.position().index() == newest || pinned) {
+                    // A copy replaces the file at its position, so a deletion could hit the copy.
+                    if (old.position().index() == newest
+                            || pinned
+                            || old.position().equals(copying)) {
                         return false;
                     }
                     outbox.request(new SnapshotTask.Drop(old.position()));

@@ -67,6 +67,13 @@ public final class SnapshotSender {
 
     /** Chooses an up-to-date follower as the source if allowed, to offload the leader. */
     private ReplicaId source(Progress follower, Iterable<Progress> others) {
+        if (env.durableState() != null) {
+            ReplicaId source = snapshotTaker.copies().source(follower, others, log.base().index());
+            if (!source.equals(env.self())) {
+                snapshotTaker.retention().sourceDelegated();
+            }
+            return source;
+        }
         long timeoutNanos = env.electionTimeoutNanos();
         if (env.options().snapshotsFromFollowers()) {
             for (Progress other : others) {
@@ -100,9 +107,9 @@ public final class SnapshotSender {
             // A snapshot of an earlier state would not satisfy the request.
             if ((env.durableState() != null || snapshots.isNewestLost())
                     && request.id() == null
-                    && !snapshots.isEmpty()
+                    && (!snapshots.isEmpty() || (!isLast && request.atLeast() > 0))
                     && commits.dispatched() >= request.atLeast()) {
-                snapshotTaker.requestFull();
+                requestFull(from);
             }
             outbox.send(from, SnapshotChunk.NONE);
             return;
@@ -116,5 +123,42 @@ public final class SnapshotSender {
                         request.offset(),
                         env.options().snapshotChunkBytes(),
                         request.acceptsCompressed() && env.options().snapshotCompression()));
+    }
+
+    private void requestFull(ReplicaId requester) {
+        if (env.durableState() == null) {
+            snapshotTaker.requestFull();
+            return;
+        }
+        if (isDelegated(requester)) {
+            return;
+        }
+        ReplicaId leader = knownLeader.replica();
+        if (!snapshotTaker.copies().isBackingOff()) {
+            snapshotTaker.requestFull();
+        } else if (leader != null && !leader.equals(env.self())) {
+            outbox.send(leader, SnapshotChunk.NONE); // so that it names another source
+        }
+    }
+
+    /** A follower also asks its leader while the named source is still writing the copy. */
+    private boolean isDelegated(ReplicaId requester) {
+        for (Progress follower : role.followers()) {
+            if (follower.replica.equals(requester) && follower.fetching() != 0) {
+                CopyPolicy copies = snapshotTaker.copies();
+                copies.requested();
+                ReplicaId source = source(follower, role.followers());
+                copies.skipIfLate(source, snapshotTaker.retention().stateBytes());
+                return !source.equals(env.self());
+            }
+        }
+        return false;
+    }
+
+    /** Handles a member's report that it has no snapshot. A leader then names another source. */
+    public void onNoSnapshot(ReplicaId from) {
+        if (env.durableState() != null && !role.followers().isEmpty()) {
+            snapshotTaker.copies().skip(from);
+        }
     }
 }

@@ -11,12 +11,14 @@ import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.TermState;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.SnapshotMeta;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when to take a snapshot (chapter 5), and compacts the log once the snapshot is durable.
  *
  * <p>If the state machine persists its own state, snapshots are taken by reference: they contain no
- * state and cannot be fetched. A full snapshot is taken when a peer or a backup needs one.
+ * state and cannot be fetched. A full snapshot is taken when a peer or a backup needs one. Such a
+ * <em>copy</em> can take long, so snapshots by reference continue meanwhile.
  */
 public final class SnapshotTaker {
     private final Environment env;
@@ -47,6 +49,17 @@ public final class SnapshotTaker {
     private boolean hasTurn = true;
 
     private boolean awaitsTurn;
+
+    /** Copies have their own turns, so that they delay no snapshot by reference. */
+    private boolean hasCopyTurn;
+
+    private boolean wantsCopyTurn;
+
+    /** Whether the host hands out turns at all. */
+    private boolean usesTurns;
+
+    /** Allocated on use, to keep idle groups small. */
+    private @Nullable CopyPolicy copies;
 
     public SnapshotTaker(
             Environment env,
@@ -85,11 +98,35 @@ public final class SnapshotTaker {
 
     public void setTurn(boolean granted) {
         hasTurn = granted;
+        usesTurns = true;
     }
 
     /** Returns whether the last {@link #takeIfDue} lacked only its turn. */
     public boolean awaitsTurn() {
         return awaitsTurn;
+    }
+
+    public void onCopyTurn() {
+        hasCopyTurn = wantsCopyTurn;
+    }
+
+    private void wantCopyTurn(boolean wants) {
+        if (usesTurns && wants != wantsCopyTurn) {
+            wantsCopyTurn = wants;
+            hasCopyTurn = false;
+            outbox.request(new SnapshotTask.WantCopyTurn(wants));
+        }
+    }
+
+    CopyPolicy copies() {
+        if (copies == null) {
+            copies = new CopyPolicy(env);
+        }
+        return copies;
+    }
+
+    LogRetention retention() {
+        return retention;
     }
 
     public void request() {
@@ -108,14 +145,34 @@ public final class SnapshotTaker {
         wanted = true;
     }
 
-    public void onFailed() {
-        snapshots.setTaking(null);
+    public void onFailed(SnapshotMeta meta) {
+        if (finish(meta)) {
+            copies().failed();
+            // The copy stood in for a routine snapshot, which also releases the previous copy.
+            wanted = true;
+        }
         stateWanted = false; // the peer repeats its request
+    }
+
+    /** Ends a snapshot in progress, and returns whether it was a copy. */
+    private boolean finish(SnapshotMeta meta) {
+        boolean isCopy = meta.position().index() == snapshots.copyingIndex();
+        if (isCopy) {
+            snapshots.setCopying(null);
+        } else {
+            snapshots.setTaking(null);
+        }
+        return isCopy;
+    }
+
+    public void onStoreMeasured(long stateBytes, long usableBytes) {
+        retention.storeMeasured(stateBytes, usableBytes);
     }
 
     /** Records the size of a snapshot that was taken, fetched or recovered. */
     public void onMeasured(SnapshotMeta meta, long bytes) {
-        if (meta.position().index() >= snapshots.newestIndex()) {
+        long index = meta.position().index();
+        if (index >= snapshots.newestIndex() || index == snapshots.copyingIndex()) {
             interval.measured(meta, bytes);
             if (!meta.byReference()) {
                 retention.stateMeasured(bytes);
@@ -134,6 +191,13 @@ public final class SnapshotTaker {
         awaitsTurn = false;
         long index = commits.dispatched();
         boolean withState = stateWanted && reachesDurableState(index);
+        if (env.durableState() != null) {
+            if (withState) {
+                copyIfPossible(index);
+            }
+            wantCopyTurn(withState && snapshots.copyingIndex() == 0);
+            withState = false;
+        }
         boolean due = wanted || withState || isEnough(index);
         // The term must be durable first, or a restart would find a log ahead of its hard state.
         if (!due || snapshots.isTaking() || !terms.isDurable()) {
@@ -146,13 +210,35 @@ public final class SnapshotTaker {
             }
             return;
         }
+        if (index == snapshots.copyingIndex()) {
+            return; // both would have the same file
+        }
         if (!hasTurn) {
             awaitsTurn = true;
             return;
         }
         wanted = false;
+        snapshots.setTaking(take(index, env.durableState() != null));
+    }
+
+    private void copyIfPossible(long index) {
+        boolean compactsFirst = wanted && dropTail && index > snapshots.newestIndex();
+        if (compactsFirst
+                || snapshots.isTaking()
+                || snapshots.copyingIndex() != 0
+                || !terms.isDurable()) {
+            return;
+        }
+        if (hasCopyTurn || !usesTurns) {
+            snapshots.dropOld(retention.oldestSnapshotNeeded()); // frees earlier copies
+            wanted &= dropTail;
+            copies().started();
+            snapshots.setCopying(take(index, false));
+        }
+    }
+
+    private LogPosition take(long index, boolean byReference) {
         LogPosition position = log.positionAt(index);
-        snapshots.setTaking(position);
         compaction.taking(index);
         Configurations.At configuration = configurations.at(index);
         outbox.request(
@@ -162,8 +248,9 @@ public final class SnapshotTaker {
                                 configuration.index(),
                                 configuration.membership(),
                                 log.newestTimestampMillis(),
-                                env.durableState() != null && !withState,
+                                byReference,
                                 !env.self().isWitness() && !log.commands().hasSeen())));
+        return position;
     }
 
     /** After a restart, a durable state is ahead of the dispatched index at first. */
@@ -179,7 +266,15 @@ public final class SnapshotTaker {
     }
 
     public void onTaken(SnapshotMeta meta, SnapshotInstaller snapshotInstaller) {
-        snapshots.setTaking(null);
+        if (finish(meta)) {
+            copies().succeeded();
+            if (meta.position().index() < snapshots.newestIndex()) {
+                snapshots.addOlder(meta);
+                stateWanted = snapshots.isNewestLost();
+                return;
+            }
+            stateWanted = true; // pins it, even if a snapshot by reference has failed meanwhile
+        }
         if (snapshots.isStateOfNewest(meta)) {
             snapshots.removeNewest(); // the full snapshot replaced a reference or a lost file
             addForFetching(meta);
@@ -226,6 +321,10 @@ public final class SnapshotTaker {
         retention.beforeCompaction();
         boolean unusedReleased = retention.update();
         long needed = retention.compactionLimit(snapshot, dropTail);
+        if (!dropTail) {
+            needed =
+                    Math.min(needed, retention.absenceLimit(snapshot, configurations.membership()));
+        }
         retaining = needed < snapshot;
         long cut = compaction.cut(needed);
         if (dropTail) {

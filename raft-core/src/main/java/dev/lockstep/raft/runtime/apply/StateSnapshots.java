@@ -3,10 +3,14 @@ package dev.lockstep.raft.runtime.apply;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.SnapshotMeta;
+import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.queue.ApplyLoad;
 import dev.lockstep.raft.runtime.queue.ApplyQueue;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
+import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.IOException;
@@ -81,6 +85,25 @@ public final class StateSnapshots {
     /** Returns whether the state machine has a store of its own. */
     public boolean isDurable() {
         return durable != null;
+    }
+
+    /** Returns a durable state's estimate of its size, or 0. Called on the apply thread. */
+    public long stateBytes() {
+        try {
+            return machine instanceof DurableStateMachine store
+                    ? Math.max(0, store.stateBytes().orElse(0))
+                    : 0;
+        } catch (Throwable e) {
+            JvmErrors.rethrowOutOfMemory(e);
+            Loggers.of(StateSnapshots.class)
+                    .warn("{}: stateBytes failed; the size counts as unknown", group, e);
+            return 0;
+        }
+    }
+
+    /** Returns whether a full snapshot shares its files with the store, and so takes no space. */
+    public boolean sharesFiles() {
+        return machine instanceof CheckpointStateMachine;
     }
 
     private void captureNow(

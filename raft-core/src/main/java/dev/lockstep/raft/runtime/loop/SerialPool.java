@@ -91,6 +91,21 @@ public final class SerialPool {
         return new Lane();
     }
 
+    /** Returns a lane for long tasks, each of which adds a loop while it runs. */
+    Executor newLongLane() {
+        Executor lane = newLane();
+        return task ->
+                lane.execute(
+                        () -> {
+                            widen(1);
+                            try {
+                                task.run();
+                            } finally {
+                                widen(-1);
+                            }
+                        });
+    }
+
     private final class Lane implements Executor {
         @Override
         public void execute(Runnable task) {

@@ -48,6 +48,7 @@ public final class GroupView {
     private volatile @Nullable String noLeaderCause;
     private volatile @Nullable LogClock logClock;
     private volatile @Nullable FailedSnapshot failedSnapshot;
+    private volatile @Nullable String copyFailure;
     private volatile @Nullable String stateDifference;
     private volatile TimerStatus timers = TimerStatus.NONE;
 
@@ -157,7 +158,12 @@ public final class GroupView {
     /** Returns why a snapshot failed, unless one has succeeded since. */
     public @Nullable String snapshotFailure() {
         FailedSnapshot failed = failedSnapshot;
-        return failed == null || failed.index() <= snapshotIndex ? null : failed.message();
+        return failed == null || failed.index() <= snapshotIndex ? copyFailure : failed.message();
+    }
+
+    /** Sets why a durable state cannot be copied, which no snapshot by reference disproves. */
+    public void setCopyFailure(@Nullable String message) {
+        copyFailure = message;
     }
 
     public void snapshotFailed(long index, String message) {

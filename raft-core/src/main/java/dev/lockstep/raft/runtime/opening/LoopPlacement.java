@@ -76,7 +76,7 @@ public final class LoopPlacement {
                     new Assignment(
                             coreLoops.get(placed % coreLoops.size()),
                             applyLoops.queue(group),
-                            new GroupTasks(snapshotLoops.newLane()));
+                            new GroupTasks(snapshotLoops));
             placed = (placed + 1) & Integer.MAX_VALUE;
             assignments.put(group, assignment);
         }

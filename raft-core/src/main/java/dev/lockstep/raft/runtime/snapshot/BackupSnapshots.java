@@ -40,6 +40,9 @@ final class BackupSnapshots {
     /** The requests that wait for the next snapshot. */
     private final List<BackupRequest<?>> waiting = new ArrayList<>();
 
+    /** Whether a copy is being written, which may replace a file while a search opens it. */
+    private boolean copying;
+
     BackupSnapshots(
             GroupId group,
             SnapshotOwner replica,
@@ -55,8 +58,22 @@ final class BackupSnapshots {
         this.onLost = onLost;
     }
 
+    void setCopying(boolean now) {
+        copying = now;
+    }
+
+    boolean isCopying() {
+        return copying;
+    }
+
+    boolean isWaiting() {
+        return !waiting.isEmpty();
+    }
+
     void add(BackupRequest<?> request) {
-        if (!request.waiter().future().isDone()) {
+        if (copying && !request.waiter().future().isDone()) {
+            waiting.add(request);
+        } else if (!request.waiter().future().isDone()) {
             long atLeast = Math.max(request.index(), lostIndex.getAsLong() + 1);
             opening.add(request);
             writeLoop.execute(

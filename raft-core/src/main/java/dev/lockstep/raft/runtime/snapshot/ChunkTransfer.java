@@ -30,6 +30,7 @@ final class ChunkTransfer {
     private final SnapshotStore store;
     private final Executor receiveLoop;
     private final DownloadAdmission admission;
+    private final SpaceCheck space;
 
     private volatile boolean ended;
 
@@ -42,7 +43,9 @@ final class ChunkTransfer {
             GroupLogger log,
             SnapshotStore store,
             Executor receiveLoop,
-            DownloadAdmission admission) {
+            DownloadAdmission admission,
+            SpaceCheck space) {
+        this.space = space;
         this.admission = admission;
         this.group = group;
         this.replica = replica;
@@ -85,6 +88,11 @@ final class ChunkTransfer {
                 });
     }
 
+    /** Refuses a download before its first chunk is stored. */
+    interface SpaceCheck {
+        void check(SnapshotId id) throws IOException;
+    }
+
     /** A step of receiving a snapshot. */
     private interface Step {
         /** Returns the event for the core, or null if verification must continue. */
@@ -92,6 +100,9 @@ final class ChunkTransfer {
     }
 
     private @Nullable SnapshotEvent store(SnapshotTask.StoreChunk task) throws IOException {
+        if (task.offset() == 0) {
+            space.check(task.id());
+        }
         store.receive(group, task.id(), task.offset(), task.bytes());
         long stored = task.offset() + task.bytes().size();
         return stored < task.id().bytes() ? new SnapshotEvent.Stored(task.id(), stored) : null;

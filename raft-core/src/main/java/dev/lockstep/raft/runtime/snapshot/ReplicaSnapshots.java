@@ -61,6 +61,11 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     /** The turn of the snapshot whose capture may still be queued. */
     private volatile CaptureTurns.@Nullable Turn capturing;
 
+    /** The same two turns for the full copy of a durable state. */
+    private CaptureTurns.@Nullable Turn nextCopyTurn;
+
+    private CaptureTurns.@Nullable Turn copying;
+
     /** The highest index of a snapshot that was lost and not replaced, or -1. */
     private long lostIndex = -1;
 
@@ -99,6 +104,8 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
             ChunkInflater inflater,
             ChunkReader reader,
             BackupSnapshots backups,
+            CopySpace space,
+            CopyFinding finding,
             SnapshotWaiters waiters) {}
 
     private Helpers helpers() {
@@ -108,7 +115,14 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
             helpers =
                     new Helpers(
                             download,
-                            new ChunkTransfer(group, replica, log, store, receiving, download),
+                            new ChunkTransfer(
+                                    group,
+                                    replica,
+                                    log,
+                                    store,
+                                    receiving,
+                                    download,
+                                    this::checkDownload),
                             new ChunkInflater(group, replica, log, memory, receiving, download),
                             new ChunkReader(
                                     group,
@@ -120,6 +134,8 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
                                     this::lost),
                             new BackupSnapshots(
                                     group, replica, store, writeLoop, () -> lostIndex, this::lost),
+                            new CopySpace(),
+                            new CopyFinding(replica, view),
                             new SnapshotWaiters());
         }
         return helpers;
@@ -222,6 +238,10 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         if (queued != null) {
             queued.cancel();
         }
+        cancelCopyTurn();
+        if (copying != null) {
+            copying.cancel();
+        }
         helpers().chunks.close();
         helpers().reader.close();
         helpers().waiters.failAll(cause);
@@ -280,26 +300,74 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         }
     }
 
+    @Override
+    public void wantCopyTurn(SnapshotTask.WantCopyTurn task) {
+        cancelCopyTurn();
+        if (task.wanted() && !ended) {
+            nextCopyTurn = memory.copies.newTurn(group, () -> replica.post(this::requestCopyTurn));
+            replica.post(this::requestCopyTurn);
+        }
+    }
+
+    private void requestCopyTurn() {
+        if (nextCopyTurn != null && nextCopyTurn.request(true)) {
+            replica.step(new Event.Snapshots(new SnapshotEvent.CopyTurn()));
+        }
+    }
+
+    private void cancelCopyTurn() {
+        if (nextCopyTurn != null) {
+            nextCopyTurn.end();
+            nextCopyTurn = null;
+        }
+    }
+
+    private boolean isCopy(SnapshotMeta meta) {
+        return applied.isDurable() && !meta.byReference();
+    }
+
     private CaptureTurns.Turn newTurn() {
         return memory.captures().newTurn(group, () -> replica.post(() -> {}));
     }
 
-    @Override
-    public void take(SnapshotTask.Take task) {
+    private CaptureTurns.Turn useTurn(boolean isCopy) {
+        if (isCopy && nextCopyTurn != null) {
+            copying = nextCopyTurn;
+            nextCopyTurn = null;
+            return copying;
+        }
         // A witness stores its leader's position without waiting for a turn.
         CaptureTurns.Turn turn = nextTurn != null ? nextTurn : newTurn();
         nextTurn = null;
         capturing = turn;
+        return turn;
+    }
+
+    @Override
+    public void take(SnapshotTask.Take task) {
+        boolean isCopy = isCopy(task.meta());
+        CaptureTurns.Turn turn = useTurn(isCopy);
+        CopySpace space = isCopy ? helpers().space : null;
+        if (space != null) {
+            helpers().backups.setCopying(true);
+            if (helpers().backups.isWaiting()) {
+                space.forget(); // a caller is not refused because of an earlier attempt
+            }
+        }
+        Executor lane = isCopy && store.writesConcurrently() ? writeLoop::executeLong : writeLoop;
         applied.capture(
                 task.meta().byReference(),
                 state -> {
                     turn.captured(writeLoop::isRunning);
-                    capturing = null;
+                    if (!isCopy) {
+                        capturing = null;
+                    }
+                    long stateBytes = applied.stateBytes();
                     memory.writes.charge(state.replicated().size());
-                    writeLoop.execute(
+                    lane.execute(
                             () -> {
                                 try {
-                                    write(task.meta(), state, turn);
+                                    write(task.meta(), state, turn, stateBytes, space);
                                 } finally {
                                     turn.end();
                                 }
@@ -311,12 +379,20 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
                 });
     }
 
-    private void write(SnapshotMeta meta, CapturedState state, CaptureTurns.Turn turn) {
+    private void write(
+            SnapshotMeta meta,
+            CapturedState state,
+            CaptureTurns.Turn turn,
+            long stateBytes,
+            @Nullable CopySpace space) {
         turn.working(() -> 0);
         memory.writes.charge(SnapshotMemory.FILE_BYTES);
         try {
             if (isWanted() && (!meta.byReference() || syncStore(meta))) {
-                SnapshotId id = store.write(group, meta, whileWanted(state, turn));
+                if (applied.isDurable()) {
+                    measureStore(stateBytes, space);
+                }
+                SnapshotId id = store.write(group, meta, whileWanted(state, turn, space));
                 log.info(LOG, "{}: snapshot {} is durable", group, id);
                 replica.post(() -> taken(meta, id));
             }
@@ -327,6 +403,17 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         } finally {
             memory.writes.release((long) SnapshotMemory.FILE_BYTES + state.replicated().size());
             state.close();
+        }
+    }
+
+    /** Tells the core how much log it may retain, and checks that a copy fits. */
+    private void measureStore(long stateBytes, @Nullable CopySpace space) throws IOException {
+        long usableBytes = store.usableBytes();
+        Event measured =
+                new Event.Snapshots(new SnapshotEvent.StoreMeasured(stateBytes, usableBytes));
+        replica.post(() -> replica.step(measured));
+        if (space != null) {
+            space.checkBefore(applied.sharesFiles() ? 0 : stateBytes, usableBytes);
         }
     }
 
@@ -354,12 +441,20 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         }
     }
 
-    private SnapshotStore.Content whileWanted(CapturedState state, CaptureTurns.Turn turn) {
+    private SnapshotStore.Content whileWanted(
+            CapturedState state, CaptureTurns.Turn turn, @Nullable CopySpace space) {
         return new SnapshotStore.Content() {
             @Override
             public void writeTo(SnapshotWriter out) throws IOException {
                 turn.working(out::writtenBytes);
                 state.writeTo(out, this::isWanted);
+            }
+
+            @Override
+            public void checkSpace(long writtenBytes, long usableBytes) throws IOException {
+                if (space != null) {
+                    space.checkDuring(writtenBytes, usableBytes);
+                }
             }
 
             @Override
@@ -370,6 +465,10 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     }
 
     private void taken(SnapshotMeta meta, SnapshotId id) {
+        if (isCopy(meta)) {
+            helpers().backups.setCopying(false);
+            helpers().finding.clear();
+        }
         measured(meta, id);
         applied.snapshotIsDurable(meta.position().index());
         replica.step(new Event.Snapshots(new SnapshotEvent.Taken(meta)));
@@ -389,7 +488,16 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     }
 
     private void failed(SnapshotMeta meta, Throwable cause) {
-        if (cause instanceof DiskFullException) {
+        if (isCopy(meta)) {
+            helpers().backups.setCopying(false);
+            String message = helpers().finding.report(cause);
+            log.warn(
+                    LOG,
+                    "{}: {}",
+                    group,
+                    message,
+                    cause instanceof DiskFullException ? null : cause);
+        } else if (cause instanceof DiskFullException) {
             log.warn(
                     LOG,
                     "{}: no free space for a snapshot at {} ({}). The previous "
@@ -415,10 +523,16 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
                                 + ": "
                                 + Throwables.text(cause));
         end.initCause(cause);
-        view.snapshotFailed(
-                meta.position().index(), "no snapshot could be taken: " + Throwables.text(cause));
-        helpers().waiters.failAll(end);
-        helpers().backups.failAll(end);
+        // A snapshot by reference follows a failed copy, but it cannot replace a lost file.
+        if (!isCopy(meta) || newest == lostIndex) {
+            view.snapshotFailed(
+                    meta.position().index(),
+                    "no snapshot could be taken: " + Throwables.text(cause));
+            helpers().waiters.failAll(end);
+        }
+        if (!helpers().backups.isCopying()) {
+            helpers().backups.failAll(end);
+        }
         listener.snapshotFailed(group, meta.position(), cause);
     }
 
@@ -429,6 +543,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         LogPosition position = task.meta().position();
         log.info(LOG, "{}: installing the snapshot at {}", group, position);
         applied.restore(store, task.meta(), () -> restored(position));
+        helpers().finding.clear();
         reached(position.index());
     }
 
@@ -457,6 +572,19 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     @Override
     public void storeChunk(SnapshotTask.StoreChunk task) {
         helpers().chunks.storeChunk(task);
+    }
+
+    /** Checks that a download leaves a durable store its space. Runs on the receive loop. */
+    private void checkDownload(SnapshotId id) throws IOException {
+        if (applied.isDurable() && !applied.sharesFiles()) {
+            store.abandon(group);
+            try {
+                CopySpace.check(id.bytes(), 0, store.usableBytes());
+            } catch (DiskFullException e) {
+                replica.post(() -> helpers().finding.report(e));
+                throw e;
+            }
+        }
     }
 
     @Override

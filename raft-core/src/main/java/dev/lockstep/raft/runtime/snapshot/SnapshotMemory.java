@@ -16,7 +16,13 @@ public final class SnapshotMemory {
     /** One for each of a host's two writers, and one that keeps them from waiting for a capture. */
     private static final int MAX_CAPTURES = 3;
 
+    /** As many as a host has writers for other snapshots. */
+    private static final int MAX_COPIES = 2;
+
     private final CaptureTurns captures;
+
+    /** The turns for full copies of durable states, each of which gets a thread of its own. */
+    final CaptureTurns copies;
 
     /** Outgoing chunks, from their read until the transport has them. */
     final MemoryQueue chunks;
@@ -37,6 +43,7 @@ public final class SnapshotMemory {
 
     public SnapshotMemory(MemoryBudget budget, ObjLongConsumer<Runnable> timer) {
         this.captures = new CaptureTurns(MAX_CAPTURES, timer);
+        this.copies = new CaptureTurns(MAX_COPIES, timer);
         this.budget = budget;
         this.chunks = new MemoryQueue(newAccount());
         this.verifications = new MemoryQueue(newAccount());

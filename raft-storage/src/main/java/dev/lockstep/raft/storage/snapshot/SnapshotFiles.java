@@ -127,6 +127,16 @@ public final class SnapshotFiles implements SnapshotStore, Closeable {
     }
 
     @Override
+    public boolean writesConcurrently() {
+        return true;
+    }
+
+    @Override
+    public long usableBytes() throws IOException {
+        return disk.usableBytes();
+    }
+
+    @Override
     public void keepDiverged(GroupId group, SnapshotMeta meta, Content content) throws IOException {
         String name = SnapshotName.diverged(group);
         SnapshotId unused =
@@ -147,7 +157,10 @@ public final class SnapshotFiles implements SnapshotStore, Closeable {
     private SnapshotId write(
             GroupId group, SnapshotMeta meta, Content content, Destination destination)
             throws IOException {
-        String tempName = SnapshotName.taken(group);
+        String tempName =
+                meta.byReference()
+                        ? SnapshotName.takenByReference(group)
+                        : SnapshotName.taken(group);
         catalog.deleteIfExists(tempName);
         List<SnapshotId> before = list(group);
         long lastBytes = before.isEmpty() ? 0 : before.get(before.size() - 1).bytes();
@@ -157,7 +170,10 @@ public final class SnapshotFiles implements SnapshotStore, Closeable {
                     OutputStream out =
                             new BufferedOutputStream(
                                     spaceGuard.watch(
-                                            tempName, lastBytes, DiskStreams.writing(file)),
+                                            tempName,
+                                            lastBytes,
+                                            content,
+                                            DiskStreams.writing(file)),
                                     SnapshotCatalog.BUFFER_BYTES)) {
                 SnapshotWriter writer = new SnapshotWriter(out, group, meta);
                 content.writeTo(writer);

@@ -44,6 +44,15 @@ public final class SnapshotName {
         return prefix(group) + "taken.tmp";
     }
 
+    /**
+     * Returns the temporary name of a snapshot by reference, which may be written beside a full
+     * one. It has the complement of the key, so that every release recognizes and deletes a
+     * leftover.
+     */
+    static String takenByReference(GroupId group) {
+        return String.format(Locale.ROOT, "snap-%016x-taken.tmp", ~group.key());
+    }
+
     /** Returns the temporary name of a downloaded snapshot. */
     public static String fetched(GroupId group) {
         return prefix(group) + "fetched.tmp";

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.storage.snapshot;
 
 import dev.lockstep.raft.model.DiskFullException;
+import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.storage.io.DiskIo;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -58,7 +59,9 @@ public final class SnapshotSpaceGuard {
      *
      * @param lastBytes the previous snapshot's size, used as an estimate, or 0 if there is none
      */
-    OutputStream watch(String snapshot, long lastBytes, OutputStream out) throws IOException {
+    OutputStream watch(
+            String snapshot, long lastBytes, SnapshotStore.Content content, OutputStream out)
+            throws IOException {
         long usable = disk.usableBytes();
         boolean fits = lastBytes > 0 && lastBytes <= usable;
         // Never more than half, or a small snapshot would be refused on a disk with space for it.
@@ -68,6 +71,7 @@ public final class SnapshotSpaceGuard {
                         : Math.min(KEPT_SEGMENTS * segmentBytes, usable / 2);
         return new OutputStream() {
             private long unchecked;
+            private long written;
 
             @Override
             public void write(int value) throws IOException {
@@ -79,9 +83,11 @@ public final class SnapshotSpaceGuard {
                 unchecked += count;
                 if (unchecked > checkIntervalBytes) {
                     unchecked = 0;
+                    content.checkSpace(written, disk.usableBytes());
                     check(snapshot, count, logNeedsNoSpace.getAsBoolean() ? 0 : reserve);
                 }
                 out.write(bytes, from, count);
+                written += count;
             }
         };
     }

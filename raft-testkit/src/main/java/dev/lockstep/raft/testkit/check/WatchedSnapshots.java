@@ -32,6 +32,16 @@ final class WatchedSnapshots implements SnapshotStore {
     }
 
     @Override
+    public boolean writesConcurrently() {
+        return store.writesConcurrently();
+    }
+
+    @Override
+    public long usableBytes() throws IOException {
+        return store.usableBytes();
+    }
+
+    @Override
     public void keepDiverged(GroupId group, SnapshotMeta meta, Content content) throws IOException {
         store.keepDiverged(group, meta, content); // not recorded, so recovering it is a violation
     }
