@@ -1,5 +1,6 @@
 package dev.lockstep.raft.spring;
 
+import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.PublishingStateMachine;
 import dev.lockstep.raft.spi.StateMachine;
@@ -27,7 +28,11 @@ import org.springframework.util.ClassUtils;
 final class StateMachineProxies {
     private static final Logger LOG = LoggerFactory.getLogger(StateMachineProxies.class);
     private static final List<Class<?>> INTERFACES =
-            List.of(StateMachine.class, PublishingStateMachine.class, DurableStateMachine.class);
+            List.of(
+                    StateMachine.class,
+                    PublishingStateMachine.class,
+                    DurableStateMachine.class,
+                    CheckpointStateMachine.class);
 
     private StateMachineProxies() {}
 
