@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.RaftOptions;
@@ -30,6 +31,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -87,6 +89,12 @@ class EveryCallEndsTest {
         }
         if (type == Consumer.class) {
             return (Consumer<Object>) event -> {};
+        }
+        if (type == Supplier.class) {
+            return (Supplier<CompletableFuture<?>>)
+                    () ->
+                            CompletableFuture.failedFuture(
+                                    new NotDone(NotDone.Reason.REFUSED, "the check failed"));
         }
         if (type == long.class) {
             return 1L;

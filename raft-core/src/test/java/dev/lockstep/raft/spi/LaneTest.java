@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.CheckCommands;
 import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.ForwardProposal;
@@ -32,6 +33,7 @@ class LaneTest {
                     new ForwardProposal(1, 1, Payload.EMPTY),
                     new ProposalReply(1, 1, ProposalReply.Outcome.DONE, 1, Payload.EMPTY),
                     new EntryCopy(ENTRY),
+                    new CheckCommands(1, List.of(Payload.EMPTY)),
                     SnapshotChunk.NONE,
                     new CompressedChunk(
                             new SnapshotId(ENTRY.position(), 9, 0), 0, 9, Payload.of("zlib")));
@@ -40,7 +42,13 @@ class LaneTest {
     void messagesWithPayloadsNeverUseTheControlLane() {
         assertThat(LARGE.stream().map(Lane::of))
                 .containsExactly(
-                        Lane.LOG, Lane.LOG, Lane.LOG, Lane.LOG, Lane.SNAPSHOT, Lane.SNAPSHOT);
+                        Lane.LOG,
+                        Lane.LOG,
+                        Lane.LOG,
+                        Lane.LOG,
+                        Lane.LOG,
+                        Lane.SNAPSHOT,
+                        Lane.SNAPSHOT);
         Set<Class<?>> carriers = new HashSet<>();
         for (Class<?> kind : Message.class.getPermittedSubclasses()) {
             boolean carries =

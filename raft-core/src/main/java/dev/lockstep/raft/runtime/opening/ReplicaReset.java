@@ -15,6 +15,7 @@ import dev.lockstep.raft.runtime.request.PendingCall;
 import dev.lockstep.raft.runtime.turn.GroupContext;
 import dev.lockstep.raft.spi.EventLoop;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -223,7 +224,9 @@ final class ReplicaReset {
                     if (failure == null) {
                         future.complete(null);
                     } else {
-                        future.completeExceptionally(failure);
+                        Throwable cause =
+                                failure instanceof CompletionException ? failure.getCause() : null;
+                        future.completeExceptionally(cause == null ? failure : cause);
                     }
                 });
     }
