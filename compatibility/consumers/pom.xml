@@ -71,6 +71,10 @@
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
+            <artifactId>raft-rocksdb</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
             <artifactId>raft-spring-boot-starter</artifactId>
         </dependency>
         <dependency>

@@ -29,9 +29,8 @@
             <artifactId>raft-transport-netty</artifactId>
         </dependency>
         <dependency>
-            <groupId>org.rocksdb</groupId>
-            <artifactId>rocksdbjni</artifactId>
-            <version>11.8.1</version>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-rocksdb</artifactId>
         </dependency>
         <dependency>
             <groupId>io.github.resilience4j</groupId>

@@ -31,7 +31,7 @@ class ExportedApiIT {
     /** Optional dependencies, and those of modules that the KV server does not use. */
     private static final Pattern ABSENT_LIBRARIES =
             Pattern.compile(
-                    "(org\\.(junit|springframework|testcontainers)|net\\.javacrumbs|com\\.github|redis)\\..*");
+                    "(org\\.(junit|rocksdb|springframework|testcontainers)|net\\.javacrumbs|com\\.github|redis)\\..*");
 
     static List<Arguments> releasedModules() throws Exception {
         List<Arguments> modules = new ArrayList<>();

@@ -21,8 +21,11 @@ final class EmptyRanges {
         Payload start = Payload.wrap(range.from());
         KeyRange known = ranges.remove(start);
         byte[] from = known == null ? range.from() : known.to();
-        List<Row<byte[], byte[]>> rows =
-                from == null ? List.of() : stored.page(new KeyRange(from, range.to()), false, 1);
+        if (from == null || !range.contains(from)) {
+            ranges.put(start, known == null ? range : known);
+            return List.of();
+        }
+        List<Row<byte[], byte[]>> rows = stored.page(new KeyRange(from, range.to()), false, 1);
         ranges.put(
                 start, new KeyRange(range.from(), rows.isEmpty() ? range.to() : rows.get(0).key()));
         if (ranges.size() > CAPACITY) {

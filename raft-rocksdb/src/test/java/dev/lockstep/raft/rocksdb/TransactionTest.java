@@ -125,7 +125,7 @@ class TransactionTest {
             machine.run(
                     tx -> {
                         late.add(() -> tx.put(TEXT, "k", "v"));
-                        late.add(tx.scan(TEXT).iterator()::hasNext);
+                        var rows = tx.scan(TEXT); late.add(() -> rows.forEach(row -> {}));
                     });
             late.forEach(
                     use -> assertThatThrownBy(use::run).hasMessageContaining("only in the call"));

@@ -45,7 +45,7 @@ final class BankServer implements RaftListener {
         breaker.getEventPublisher().onStateTransition(event -> LOG.warn("{}", event));
         RaftHost.Builder builder =
                 RaftHost.builder()
-                        .cluster("bank")
+                        .cluster(Placement.CLUSTER)
                         .node(node)
                         .peers(args[2].split(",", -1))
                         .storage(FileStorage.in(directory.resolve("raft")))
@@ -56,7 +56,8 @@ final class BankServer implements RaftListener {
         try (HostedShards shards = new HostedShards();
                 RaftHost host = builder.start();
                 ClientServer server = ClientServer.builder().listen(address).start(host);
-                RaftClient client = RaftClient.builder().cluster("bank").seeds(seeds).build()) {
+                RaftClient client =
+                        RaftClient.builder().cluster(Placement.CLUSTER).seeds(seeds).build()) {
             Bank bank = new Bank(client::group);
             PayoutSaga payouts = new PayoutSaga(bank, service, breaker);
             List<QueueWorker> workers =

@@ -45,7 +45,10 @@ final class DemoCluster implements AutoCloseable {
     }
 
     RaftClient connect() {
-        return RaftClient.builder().cluster("bank").seeds(seeds.toArray(String[]::new)).build();
+        return RaftClient.builder()
+                .cluster(Placement.CLUSTER)
+                .seeds(seeds.toArray(String[]::new))
+                .build();
     }
 
     void start(String node) throws IOException {

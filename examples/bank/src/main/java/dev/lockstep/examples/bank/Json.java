@@ -14,6 +14,12 @@ final class Json {
 
     private Json() {}
 
+    static <T> Codec<T> recordCodec(Class<T> type) {
+        return Codec.of(
+                value -> Payload.of(GSON.toJson(value)),
+                payload -> GSON.fromJson(payload.asString(), type));
+    }
+
     /** Returns a codec for a sealed interface, in the form {@code Open {"account":...}}. */
     static <T> Codec<T> codec(Class<T> family) {
         Map<String, Class<?>> types = new HashMap<>();

@@ -13,11 +13,12 @@ import dev.lockstep.examples.bank.Result.Page;
 import dev.lockstep.examples.bank.Result.Progress;
 import dev.lockstep.examples.bank.Result.Status;
 import dev.lockstep.raft.node.Codecs;
-import dev.lockstep.raft.spi.Command;
-import dev.lockstep.raft.spi.EventSink;
-import java.io.IOException;
+import dev.lockstep.raft.rocksdb.ReadView;
+import dev.lockstep.raft.rocksdb.RocksStateMachine;
+import dev.lockstep.raft.rocksdb.Row;
+import dev.lockstep.raft.rocksdb.Table;
+import dev.lockstep.raft.rocksdb.Transaction;
 import java.nio.file.Path;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The state machine of one shard. It coordinates the payments from its accounts and participates in
@@ -32,140 +33,149 @@ final class Ledger extends RocksStateMachine<Request, Query, Result> {
                     Json.codec(Request.class), Json.codec(Query.class), Json.codec(Result.class));
     static final int PAGE_SIZE = 100;
 
-    private static final String ACCOUNTS = "account/";
-    private static final String OUTGOING = "outgoing/";
-    private static final String INCOMING = "incoming/";
+    private static final Table<String, Account> ACCOUNTS = table("account", Account.class);
+    private static final Table<String, Progress> OUTGOING = table("outgoing", Progress.class);
+    private static final Table<String, Progress> INCOMING = table("incoming", Progress.class);
+    private static final Table<String, Progress> OUTBOX = table("outbox", Progress.class);
+    private static final Table<String, Progress> COORDINATING =
+            table("coordinating", Progress.class);
 
-    Ledger(Path directory) throws IOException {
+    Ledger(Path directory) {
         super(CODECS, directory);
     }
 
     @Override
-    protected Result apply(Request request, Command entry, EventSink events) {
+    protected Result apply(Request request, Transaction tx) {
         if (request instanceof Open open) {
-            if (account(open.account()) == null) {
-                put(ACCOUNTS + open.account(), new Account(open.cents(), 0, 0));
+            if (tx.get(ACCOUNTS, open.account()) == null) {
+                tx.put(ACCOUNTS, open.account(), new Account(open.cents(), 0, 0));
             }
             return Status.COMPLETED;
         }
         Step step = (Step) request;
         Payment payment = step.payment();
         return switch (step.action()) {
-            case BEGIN -> begin(payment);
-            case PREPARE -> prepare(payment);
-            case DECIDE_COMMIT -> decide(payment, Status.PREPARED, Status.COMMITTING);
-            case DECIDE_ABORT -> decide(payment, Status.PREPARED, Status.ABORTING);
-            case COMMIT -> resolve(payment, Status.COMPLETED);
-            case ABORT -> resolve(payment, Status.ABORTED);
-            case FINISH -> finish(payment);
-            case CONFIRM -> decide(payment, Status.SENDING, Status.COMPLETED);
-            case REFUND -> decide(payment, Status.SENDING, Status.REFUNDED);
+            case BEGIN -> begin(tx, payment);
+            case PREPARE -> prepare(tx, payment);
+            case DECIDE_COMMIT -> decide(tx, payment, Status.PREPARED, Status.COMMITTING);
+            case DECIDE_ABORT -> decide(tx, payment, Status.PREPARED, Status.ABORTING);
+            case COMMIT -> resolve(tx, payment, Status.COMPLETED);
+            case ABORT -> resolve(tx, payment, Status.ABORTED);
+            case FINISH -> finish(tx, payment);
+            case CONFIRM -> decide(tx, payment, Status.SENDING, Status.COMPLETED);
+            case REFUND -> decide(tx, payment, Status.SENDING, Status.REFUNDED);
         };
     }
 
     /** Debits the payer and queues the remaining work in the same transaction. */
-    private Status begin(Payment payment) {
-        Status status = status(OUTGOING, payment);
+    private static Status begin(Transaction tx, Payment payment) {
+        Status status = status(tx, OUTGOING, payment);
         if (status != Status.NOT_FOUND) {
             return status;
         }
-        Account payer = account(payment.from());
+        Account payer = tx.get(ACCOUNTS, payment.from());
         if (payer == null || payer.balance() < payment.cents()) {
             return saveOutgoing(
-                    payment, payer == null ? Status.ABORTED : Status.INSUFFICIENT_FUNDS);
+                    tx, payment, payer == null ? Status.ABORTED : Status.INSUFFICIENT_FUNDS);
         }
-        put(ACCOUNTS + payment.from(), payer.debit(payment.cents()));
+        tx.put(ACCOUNTS, payment.from(), payer.debit(payment.cents()));
         return saveOutgoing(
-                payment, payment.kind() == Kind.PAYOUT ? Status.SENDING : Status.PREPARED);
+                tx, payment, payment.kind() == Kind.PAYOUT ? Status.SENDING : Status.PREPARED);
     }
 
     /** Records the participant's vote. {@code PREPARED} promises that a commit will succeed. */
-    private Status prepare(Payment payment) {
-        Status status = status(INCOMING, payment);
+    private static Status prepare(Transaction tx, Payment payment) {
+        Status status = status(tx, INCOMING, payment);
         if (status != Status.NOT_FOUND) {
             return status;
         }
-        Account payee = account(payment.to());
+        Account payee = tx.get(ACCOUNTS, payment.to());
         if (payee == null || !payee.canReceive(payment.cents())) {
-            return save(INCOMING, payment, Status.ABORTED);
+            return save(tx, INCOMING, payment, Status.ABORTED);
         }
-        put(ACCOUNTS + payment.to(), payee.expect(payment.cents()));
-        return save(INCOMING, payment, Status.PREPARED);
+        tx.put(ACCOUNTS, payment.to(), payee.expect(payment.cents()));
+        return save(tx, INCOMING, payment, Status.PREPARED);
     }
 
     /** Makes the debit final or reverses it. The first decision in the log wins. */
-    private Status decide(Payment payment, Status expected, Status decision) {
-        Status status = status(OUTGOING, payment);
+    private static Status decide(
+            Transaction tx, Payment payment, Status expected, Status decision) {
+        Status status = status(tx, OUTGOING, payment);
         if (status != expected) {
             return status;
         }
         boolean paid = decision == Status.COMMITTING || decision == Status.COMPLETED;
-        Account payer = requireNonNull(account(payment.from()));
-        put(ACCOUNTS + payment.from(), payer.settleOutgoing(payment.cents(), paid));
-        return saveOutgoing(payment, decision);
+        Account payer = requireNonNull(tx.get(ACCOUNTS, payment.from()));
+        tx.put(ACCOUNTS, payment.from(), payer.settleOutgoing(payment.cents(), paid));
+        return saveOutgoing(tx, payment, decision);
     }
 
     /** Applies the coordinator's decision at the participant. */
-    private Status resolve(Payment payment, Status outcome) {
-        Status status = status(INCOMING, payment);
+    private static Status resolve(Transaction tx, Payment payment, Status outcome) {
+        Status status = status(tx, INCOMING, payment);
         boolean paid = outcome == Status.COMPLETED;
         if (status == Status.PREPARED) {
-            Account payee = requireNonNull(account(payment.to()));
-            put(ACCOUNTS + payment.to(), payee.settleIncoming(payment.cents(), paid));
-            return save(INCOMING, payment, outcome);
+            Account payee = requireNonNull(tx.get(ACCOUNTS, payment.to()));
+            tx.put(ACCOUNTS, payment.to(), payee.settleIncoming(payment.cents(), paid));
+            return save(tx, INCOMING, payment, outcome);
         }
         // An abort can overtake its prepare, which would then stay in doubt without this record.
-        return status == Status.NOT_FOUND && !paid ? save(INCOMING, payment, outcome) : status;
+        return status == Status.NOT_FOUND && !paid ? save(tx, INCOMING, payment, outcome) : status;
     }
 
-    private Status finish(Payment payment) {
-        Status status = status(OUTGOING, payment);
+    private static Status finish(Transaction tx, Payment payment) {
+        Status status = status(tx, OUTGOING, payment);
         return switch (status) {
-            case COMMITTING -> saveOutgoing(payment, Status.COMPLETED);
-            case ABORTING -> saveOutgoing(payment, Status.ABORTED);
+            case COMMITTING -> saveOutgoing(tx, payment, Status.COMPLETED);
+            case ABORTING -> saveOutgoing(tx, payment, Status.ABORTED);
             default -> status;
         };
     }
 
     @Override
-    protected Result read(Query query) {
+    protected Result read(Query query, ReadView view) {
         if (query instanceof GetAccount get) {
-            Account account = account(get.name());
+            Account account = view.get(ACCOUNTS, get.name());
             return account == null ? Status.NOT_FOUND : account;
         }
         if (query instanceof ListUnfinished page) {
-            return new Page(list(queue(page.kind()), page.afterKey(), PAGE_SIZE, Progress.class));
+            return new Page(
+                    view.scan(queue(page.kind()), page.afterKey() + "\0", null)
+                            .limit(PAGE_SIZE)
+                            .map(Row::value)
+                            .toList());
         }
-        return status(OUTGOING, ((GetStatus) query).payment());
+        return status(view, OUTGOING, ((GetStatus) query).payment());
     }
 
-    private @Nullable Account account(String name) {
-        return get(ACCOUNTS + name, Account.class);
-    }
-
-    private Status status(String table, Payment payment) {
-        Progress known = get(table + payment.key(), Progress.class);
+    private static Status status(ReadView view, Table<String, Progress> table, Payment payment) {
+        Progress known = view.get(table, payment.key());
         if (known == null) {
             return Status.NOT_FOUND;
         }
         return known.payment().equals(payment) ? known.status() : Status.ID_REUSED;
     }
 
-    private Status saveOutgoing(Payment payment, Status status) {
+    private static Status saveOutgoing(Transaction tx, Payment payment, Status status) {
         if (status.inProgress()) {
-            save(queue(payment.kind()), payment, status);
+            save(tx, queue(payment.kind()), payment, status);
         } else {
-            delete(queue(payment.kind()) + payment.key());
+            tx.delete(queue(payment.kind()), payment.key());
         }
-        return save(OUTGOING, payment, status);
+        return save(tx, OUTGOING, payment, status);
     }
 
-    private Status save(String table, Payment payment, Status status) {
-        put(table + payment.key(), new Progress(payment, status));
+    private static Status save(
+            Transaction tx, Table<String, Progress> table, Payment payment, Status status) {
+        tx.put(table, payment.key(), new Progress(payment, status));
         return status;
     }
 
-    private static String queue(Kind kind) {
-        return kind == Kind.PAYOUT ? "outbox/" : "coordinating/";
+    private static Table<String, Progress> queue(Kind kind) {
+        return kind == Kind.PAYOUT ? OUTBOX : COORDINATING;
+    }
+
+    private static <V> Table<String, V> table(String name, Class<V> type) {
+        return Table.of(name, Table.STRING, Json.recordCodec(type));
     }
 }

@@ -12,6 +12,9 @@ import java.util.stream.IntStream;
 
 /** Assigns accounts to shards by consistent hashing, and each shard to three of five hosts. */
 final class Placement {
+    /** Changes with the snapshot format: a host of the cluster "bank" would misread ours. */
+    static final String CLUSTER = "bank-2";
+
     static final List<String> HOSTS = List.of("n1", "n2", "n3", "n4", "n5");
     static final List<String> SHARDS =
             List.of("shard-1", "shard-2", "shard-3", "shard-4", "shard-5");

@@ -5,27 +5,23 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.examples.bank.Payment.Kind;
 import dev.lockstep.examples.bank.Query.GetAccount;
-import dev.lockstep.examples.bank.Query.GetStatus;
 import dev.lockstep.examples.bank.Request.Action;
 import dev.lockstep.examples.bank.Request.Open;
 import dev.lockstep.examples.bank.Request.Step;
 import dev.lockstep.examples.bank.Result.Account;
 import dev.lockstep.examples.bank.Result.Status;
+import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.Note;
-import dev.lockstep.raft.spi.SnapshotSource;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.RocksDB;
 
 class LedgerTest {
     private static final Payment TRANSFER = new Payment(Kind.TRANSFER, "t", "ada", "bob", 30);
@@ -37,6 +33,7 @@ class LedgerTest {
     @BeforeEach
     void open() throws IOException {
         ledger = new Ledger(directory);
+        ledger.open();
         apply(new Open("ada", 100));
         apply(new Open("bob", 0));
     }
@@ -110,29 +107,11 @@ class LedgerTest {
     }
 
     @Test
-    @Tag("slow")
-    void restoreReplacesStateOrLeavesItEmpty() throws IOException {
-        for (int i = 0; i < 11_000; i++) {
-            apply(new Open("c" + i, i));
+    void plainDatabaseOfAnEarlierBankIsRefused(@TempDir Path old) throws Exception {
+        RocksDB.open(old.toString()).close();
+        try (Ledger upgraded = new Ledger(old)) {
+            assertThatThrownBy(upgraded::open).hasMessageContaining("was not changed");
         }
-        ledger.commit(List.of(new Note(7, Payload.of("not in the snapshot"))));
-        SnapshotSource snapshot = ledger.snapshot();
-        step(Action.BEGIN, TRANSFER);
-        ledger.commit(List.of());
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        snapshot.writeTo(new DataOutputStream(bytes));
-        snapshot.close();
-
-        ledger.restore(new DataInputStream(new ByteArrayInputStream(bytes.toByteArray())));
-        ledger.commit(List.of(NOTE));
-        assertThat(reopen()).containsExactly(NOTE);
-        assertThat(account("ada")).isEqualTo(new Account(100, 0, 0));
-        assertThat(account("c9999")).isEqualTo(new Account(9999, 0, 0));
-        assertThat(ledger.read(new GetStatus(TRANSFER))).isEqualTo(Status.NOT_FOUND);
-
-        ledger.restore(new DataInputStream(new ByteArrayInputStream(bytes.toByteArray())));
-        assertThat(reopen()).isEmpty();
-        assertThat(account("ada")).isEqualTo(Status.NOT_FOUND);
     }
 
     private List<Note> reopen() throws IOException {
@@ -142,7 +121,9 @@ class LedgerTest {
     }
 
     private Result apply(Request request) {
-        return ledger.apply(request, null, null);
+        Command command =
+                new Command(new LogPosition(1, 1), 0, Ledger.CODECS.commands().encode(request));
+        return Ledger.CODECS.results().decode(ledger.apply(command));
     }
 
     private Result step(Action action, Payment payment) {
@@ -150,6 +131,8 @@ class LedgerTest {
     }
 
     private Result account(String name) {
-        return ledger.read(new GetAccount(name));
+        return Ledger.CODECS
+                .results()
+                .decode(ledger.query(Ledger.CODECS.queries().encode(new GetAccount(name))));
     }
 }

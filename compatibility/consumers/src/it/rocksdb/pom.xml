@@ -1,0 +1,33 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+    <modelVersion>4.0.0</modelVersion>
+
+    <parent>
+        <groupId>dev.lockstep.consumers</groupId>
+        <artifactId>parent</artifactId>
+        <version>1</version>
+        <relativePath>../parent/pom.xml</relativePath>
+    </parent>
+
+    <artifactId>rocksdb</artifactId>
+    <description>A named module that depends only on raft-rocksdb.</description>
+
+    <properties>
+        <consumer.excludes>dev/lockstep/consumers/*.java</consumer.excludes>
+        <consumer.launch>--module-path %classpath --module dev.lockstep.rocks/dev.lockstep.rocks.RocksConsumer</consumer.launch>
+    </properties>
+
+    <dependencies>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-rocksdb</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>org.slf4j</groupId>
+            <artifactId>slf4j-simple</artifactId>
+            <version>@slf4j.version@</version>
+        </dependency>
+    </dependencies>
+</project>

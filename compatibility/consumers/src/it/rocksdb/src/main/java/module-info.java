@@ -1,0 +1,3 @@
+module dev.lockstep.rocks {
+    requires dev.lockstep.raft.rocksdb;
+}
