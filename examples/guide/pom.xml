@@ -35,6 +35,10 @@
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
+            <artifactId>raft-rocksdb</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
             <artifactId>raft-metrics-micrometer</artifactId>
         </dependency>
         <dependency>

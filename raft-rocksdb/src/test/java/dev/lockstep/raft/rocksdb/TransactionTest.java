@@ -125,7 +125,8 @@ class TransactionTest {
             machine.run(
                     tx -> {
                         late.add(() -> tx.put(TEXT, "k", "v"));
-                        var rows = tx.scan(TEXT); late.add(() -> rows.forEach(row -> {}));
+                        var rows = tx.scan(TEXT);
+                        late.add(() -> rows.forEach(row -> {}));
                     });
             late.forEach(
                     use -> assertThatThrownBy(use::run).hasMessageContaining("only in the call"));
@@ -137,13 +138,11 @@ class TransactionTest {
         try (var machine = opened(root)) {
             machine.store("row", 0);
             machine.sync();
-            Path rows =
-                    Directories.list(root.resolve("db-0")).stream()
-                            .filter(file -> file.toString().endsWith(".sst"))
-                            .sorted()
-                            .findFirst()
-                            .orElseThrow();
-            Files.write(rows, new byte[8], StandardOpenOption.WRITE);
+            for (Path file : Directories.list(root.resolve("db-0"))) {
+                if (file.toString().endsWith(".sst")) {
+                    Files.write(file, new byte[8], StandardOpenOption.WRITE);
+                }
+            }
             assertThatThrownBy(
                             () ->
                                     machine.run(
