@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.RocksDB;
 
 class RocksGroupTest {
     private static final Codecs<String, String, Long> CODECS =
@@ -132,6 +133,18 @@ class RocksGroupTest {
         }
         assertThat(replay(file)).isOne();
         assertThat(replay(file)).as("in a used directory").isOne();
+    }
+
+    @Test
+    void groupStartsFromADatabaseImportedOnOneHost() throws Exception {
+        try (RocksDB plain = RocksDB.open(root.resolve("plain").toString())) {
+            plain.put(COUNTS.encodeKey("word"), COUNTS.encodeValue(41L));
+            RocksStateMachine.importDatabase(plain, root.resolve("n2"));
+        }
+        openAll();
+
+        assertThat(client("n1").propose("word").join()).isEqualTo(42);
+        assertThat(client("n3").read("word").join()).isEqualTo(42);
     }
 
     private long replay(Path source) throws IOException {
