@@ -114,6 +114,8 @@ class RocksStoreTest {
         }
         try (var imported = opened(store);
                 var written = opened(root.resolve("written"))) {
+            assertThat(imported.hasExistingData()).isTrue();
+            assertThat(written.hasExistingData()).isFalse();
             written.store("row", 0);
             assertThat(imported.contents()).isEqualTo("row");
             assertThat(imported.stateHash()).isEqualTo(written.stateHash());
