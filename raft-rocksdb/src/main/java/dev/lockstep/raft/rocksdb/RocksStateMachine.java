@@ -53,6 +53,7 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
      */
     protected RocksStateMachine(Codecs<C, Q, R> codecs, Path directory, RocksMemory memory) {
         super(codecs);
+        RocksDB.loadLibrary(); // can take a second, which would stall a shared apply thread
         checkpoints = directory.resolve("checkpoints");
         store = new Store(directory, Objects.requireNonNull(memory, "memory"));
     }
