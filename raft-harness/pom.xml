@@ -40,6 +40,12 @@
             <artifactId>raft-client</artifactId>
             <optional>true</optional>
         </dependency>
+        <!-- For the rocksdb workload only. -->
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-rocksdb</artifactId>
+            <optional>true</optional>
+        </dependency>
         <!-- For the container backend only. -->
         <dependency>
             <groupId>org.testcontainers</groupId>

@@ -7,6 +7,7 @@ import dev.lockstep.raft.harness.kv.KvClient;
 import dev.lockstep.raft.harness.kv.KvImage;
 import dev.lockstep.raft.harness.nemesis.Nemeses;
 import dev.lockstep.raft.harness.nemesis.Nemesis;
+import dev.lockstep.raft.harness.rocksdb.RocksApplication;
 import dev.lockstep.raft.harness.workload.Scenario;
 import dev.lockstep.raft.harness.workload.Workloads;
 import java.io.File;
@@ -26,7 +27,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** A run against the key-value server or the coordination service of this repository. */
+/**
+ * A run against the key-value server, the coordination service or the RocksDB store of this
+ * repository.
+ */
 @Command(
         name = "raft-harness/run",
         description = "Runs a cluster under load and faults, and checks what its clients saw.",
@@ -50,7 +54,8 @@ final class RunCommand implements Callable<Integer> {
             description = {
                 "For examples/kv, any of register, counter, set and append, with commas (all).",
                 "Add bank to test transactions; it excludes the upgrade nemesis.",
-                "For raft-coordination, lock, watch or both."
+                "For raft-coordination, lock, watch or both.",
+                "For raft-rocksdb, rocksdb; it adds the nemesis kill-in-transfer."
             })
     private String workload = "all";
 
@@ -137,6 +142,9 @@ final class RunCommand implements Callable<Integer> {
             throw new IllegalArgumentException(
                     "unknown backend '" + backend + "'; use process or docker");
         }
+        if (workloadNames().contains("rocksdb")) {
+            return runRocksDb();
+        }
         List<Nemesis> nemeses = Nemeses.parse(nemesis);
         List<Scenario> scenarios = scenarios();
         if (!scenarios.isEmpty()) {
@@ -154,9 +162,28 @@ final class RunCommand implements Callable<Integer> {
         return harness.build().run().passed() ? 0 : 1;
     }
 
+    private List<String> workloadNames() {
+        return Stream.of(workload.split(",", -1)).map(String::strip).distinct().toList();
+    }
+
+    private int runRocksDb() throws IOException, InterruptedException {
+        if (workloadNames().size() > 1) {
+            throw new IllegalArgumentException(
+                    "rocksdb uses its own server; run other workloads separately");
+        }
+        if (!backend.equals("process")) {
+            throw new IllegalArgumentException(
+                    "rocksdb has no container image; use --backend process");
+        }
+        Harness.Builder harness =
+                configure(
+                        RocksApplication.harness(ownClassPath()),
+                        RocksApplication.nemeses(nemesis));
+        return harness.build().run().passed() ? 0 : 1;
+    }
+
     private List<Scenario> scenarios() {
-        List<String> names =
-                Stream.of(workload.split(",", -1)).map(String::strip).distinct().toList();
+        List<String> names = workloadNames();
         List<Scenario> scenarios =
                 CoordinationApplication.scenarios().stream()
                         .filter(scenario -> names.contains(scenario.name()))
@@ -174,10 +201,7 @@ final class RunCommand implements Callable<Integer> {
             throw new IllegalArgumentException(
                     "lock and watch have no container image; use --backend process");
         }
-        String prefix =
-                classPathPrefix == null ? "" : classPathPrefix.toRealPath() + File.pathSeparator;
-        try (var application =
-                new CoordinationApplication(prefix + System.getProperty("java.class.path"))) {
+        try (var application = new CoordinationApplication(ownClassPath())) {
             Harness.Builder harness = configure(Harness.builder(application, scenarios), nemeses);
             return harness.build().run().passed() ? 0 : 1;
         }
@@ -202,6 +226,12 @@ final class RunCommand implements Callable<Integer> {
 
     private boolean skipsUnsupported() {
         return nemesis.equals("all");
+    }
+
+    private String ownClassPath() throws IOException {
+        String prefix =
+                classPathPrefix == null ? "" : classPathPrefix.toRealPath() + File.pathSeparator;
+        return prefix + System.getProperty("java.class.path");
     }
 
     private List<Path> currentClassPath() throws IOException {
