@@ -36,6 +36,10 @@
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
+            <artifactId>raft-rocksdb</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
             <artifactId>raft-client</artifactId>
         </dependency>
         <dependency>

@@ -147,7 +147,7 @@ public final class JoinHost {
         }
     }
 
-    private static long liveHeapBytes() {
+    static long liveHeapBytes() {
         System.gc();
         return ManagementFactory.getMemoryPoolMXBeans().stream()
                 .filter(pool -> pool.getType() == MemoryType.HEAP)

@@ -20,6 +20,9 @@ record Cell(Suite suite, Load load, int groups) {
 
     /** Returns the reason why a system cannot run this cell, or null if it can. */
     @Nullable String obstacle(Product product) {
+        if (suite == Suite.ROCKSDB && !product.hasRocksDbStore()) {
+            return "the adapter has no RocksDB state machine";
+        }
         String reason = product.unsupported().get(suite.requires());
         return reason == null && groups > MAX_PEER_GROUPS && !product.isLockstep()
                 ? "the adapter is tuned for at most " + MAX_PEER_GROUPS + " groups"

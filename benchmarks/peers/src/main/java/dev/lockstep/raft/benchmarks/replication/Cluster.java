@@ -57,7 +57,15 @@ final class Cluster implements AutoCloseable {
         Duration delay = topology.delay();
         for (int i = 0; i < size; i++) {
             var config =
-                    new NodeConfig(i, size, groups, firstPort, !delay.isZero(), keyStore, memory);
+                    new NodeConfig(
+                            i,
+                            size,
+                            groups,
+                            topology.rocksDb(),
+                            firstPort,
+                            !delay.isZero(),
+                            keyStore,
+                            memory);
             if (config.proxied()) {
                 proxies.add(new DelayProxy(config.advertisedPort(i), config.listenPort(), delay));
             }

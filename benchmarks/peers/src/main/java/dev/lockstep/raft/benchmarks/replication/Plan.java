@@ -29,7 +29,7 @@ final class Plan {
             names = "--cells",
             split = ",",
             defaultValue = "1x256,16x256,64x1024,512x128,128x16384",
-            description = "IN_FLIGHTxBYTES for the writes suite.")
+            description = "IN_FLIGHTxBYTES for writes and rocksdb.")
     List<Load> cells = new ArrayList<>();
 
     @Option(
@@ -139,7 +139,7 @@ final class Plan {
 
     private Stream<Load> loads(Suite suite) {
         return switch (suite) {
-            case WRITES -> cells.stream();
+            case WRITES, ROCKSDB -> cells.stream();
             case SESSIONS -> busyCells.stream().map(load -> load.via(Route.SESSION));
             case FOLLOWER -> busyCells.stream().map(load -> load.via(Route.FOLLOWER));
             case SPREAD -> busyCells.stream().map(load -> load.via(Route.SPREAD));

@@ -14,6 +14,7 @@ enum Suite {
     GROUPS,
     READS,
     OPEN_LOOP,
+    ROCKSDB,
     TLS,
     FIVE_NODES,
     DELAY,
@@ -25,7 +26,8 @@ enum Suite {
                 this == FIVE_NODES ? 5 : 3,
                 this == TLS,
                 Duration.ofMillis(this == DELAY ? 10 : 0),
-                groups);
+                groups,
+                this == ROCKSDB);
     }
 
     Feature requires() {

@@ -74,7 +74,11 @@ final class JRaftAdapter implements Adapter {
         options.setLogUri(config.directory("log" + group).toString());
         options.setRaftMetaUri(config.directory("meta" + group).toString());
         options.setDisableCli(true);
-        options.setFsm(new CounterMachine(counters.get(group)));
+        Counter counter = counters.get(group);
+        options.setFsm(
+                config.rocksDb()
+                        ? new JRaftStore(config.directory("store" + group), counter)
+                        : new CounterMachine(counter));
         options.getRaftOptions().setSync(true);
         options.getRaftOptions().setSyncMeta(true);
         options.getRaftOptions().setReadOnlyOptions(ReadOnlyOption.ReadOnlySafe);

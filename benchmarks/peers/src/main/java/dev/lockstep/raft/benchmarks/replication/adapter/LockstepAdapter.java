@@ -54,7 +54,12 @@ final class LockstepAdapter implements Adapter {
         metrics.bind(host);
         counters = Counter.perGroup(config);
         for (Counter counter : counters) {
-            groups.add(host.open("counter" + groups.size(), new CounterMachine(counter)));
+            String name = "counter" + groups.size();
+            StateMachine machine =
+                    config.rocksDb()
+                            ? LockstepStore.create(config.directory(name), counter)
+                            : new CounterMachine(counter);
+            groups.add(host.open(name, machine));
         }
         group = groups.get(0);
     }

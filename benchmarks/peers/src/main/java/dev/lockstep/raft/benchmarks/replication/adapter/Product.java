@@ -114,6 +114,11 @@ public record Product(Library library, @Nullable String commit) {
         };
     }
 
+    /** Returns whether the adapter can keep its state in RocksDB. */
+    public boolean hasRocksDbStore() {
+        return equals(LOCKSTEP) || library == Library.JRAFT;
+    }
+
     /** Returns whether a read waits for a quorum's responses to messages sent after it began. */
     public boolean confirmsEveryRead() {
         return library != Library.RATIS && library != Library.JGROUPS;

@@ -1,0 +1,63 @@
+package dev.lockstep.raft.benchmarks;
+
+import java.io.IOException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Tracks how far a directory grows. A file with several hard links counts once. */
+final class DiskUsage {
+    private final Path directory;
+    private final long initialBytes;
+    private long peakBytes;
+
+    DiskUsage(Path directory) throws IOException {
+        this.directory = directory;
+        initialBytes = bytes(directory);
+        peakBytes = initialBytes;
+    }
+
+    void sample() throws IOException {
+        peakBytes = Math.max(peakBytes, bytes(directory));
+    }
+
+    long peakGrowthBytes() {
+        return peakBytes - initialBytes;
+    }
+
+    static long bytes(Path directory) throws IOException {
+        return files(directory).values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    /** Returns one path of each file, with its size. The directory may change meanwhile. */
+    static Map<Path, Long> files(Path directory) throws IOException {
+        Map<Object, Path> seen = new HashMap<>();
+        Map<Path, Long> sizes = new HashMap<>();
+        Files.walkFileTree(
+                directory,
+                new SimpleFileVisitor<>() {
+                    @Override
+                    public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+                        if (seen.putIfAbsent(attributes.fileKey(), file) == null) {
+                            sizes.put(file, attributes.size());
+                        }
+                        return FileVisitResult.CONTINUE;
+                    }
+
+                    @Override
+                    public FileVisitResult visitFileFailed(Path file, IOException e)
+                            throws IOException {
+                        if (e instanceof NoSuchFileException) {
+                            return FileVisitResult.CONTINUE;
+                        }
+                        throw e;
+                    }
+                });
+        return sizes;
+    }
+}
