@@ -133,6 +133,12 @@ final class StorageDispatcher {
             state.snapshotFetcher().onCorrupt(corrupt.id());
         } else if (event instanceof SnapshotEvent.WindowLimited limited) {
             state.snapshotFetcher().limitWindow(limited.bytes());
+        } else if (event instanceof SnapshotEvent.Interrupted interrupted) {
+            state.snapshotFetcher().onInterrupted(interrupted.partial());
+        } else if (event instanceof SnapshotEvent.CopyFound found) {
+            state.snapshots.onCopyFound(found.meta());
+        } else if (event instanceof SnapshotEvent.CopyExpired expired) {
+            state.snapshots.onCopyExpired(expired.rest());
         } else if (event instanceof SnapshotEvent.FetchAdmitted) {
             state.snapshotFetcher().onAdmitted();
         } else if (event instanceof SnapshotEvent.CopyTurn) {

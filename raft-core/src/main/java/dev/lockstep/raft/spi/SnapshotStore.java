@@ -2,6 +2,7 @@ package dev.lockstep.raft.spi;
 
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.PartialSnapshot;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Snapshots are staged and then published atomically. {@link #list} returns only those that are
  * complete, verified and durable, including their names. Unfinished snapshots of an earlier process
- * are discarded.
+ * are discarded, except those that {@link #interrupted} reports.
  *
  * <p>Implementations must be thread-safe and may block. For each group, at most one thread writes
  * and one receives at a time, but see {@link #writesConcurrently}. An {@link IOException} affects
@@ -58,6 +59,19 @@ public interface SnapshotStore {
 
     /** Discards a group's partially received snapshot. */
     void abandon(GroupId group) throws IOException;
+
+    /** Stops a group's download because its replica closes. By default, discards it. */
+    default void suspend(GroupId group) throws IOException {
+        abandon(group);
+    }
+
+    /**
+     * Returns the download that an earlier replica or process left, or {@code null} (the default).
+     * {@link #receive} accepts a chunk at its offset. Must not block.
+     */
+    default @Nullable PartialSnapshot interrupted(GroupId group) {
+        return null;
+    }
 
     /**
      * Opens a published snapshot. The caller verifies it with {@link SnapshotReader} and closes the
@@ -154,4 +168,9 @@ public interface SnapshotStore {
      * {@link #bytesPerSecond()} is present. Must not block or fail.
      */
     default void bytesPerSecond(long limit) {}
+
+    /**
+     * Counts snapshot bytes that were written elsewhere towards the rate limit, and waits for it.
+     */
+    default void throttle(long bytes) {}
 }

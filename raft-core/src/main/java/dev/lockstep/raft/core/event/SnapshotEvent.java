@@ -1,5 +1,6 @@
 package dev.lockstep.raft.core.event;
 
+import dev.lockstep.raft.model.PartialSnapshot;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 
@@ -32,7 +33,10 @@ public sealed interface SnapshotEvent {
     /** {@link SnapshotTask.Take} failed. */
     record Failed(SnapshotMeta meta) implements SnapshotEvent {}
 
-    /** {@link SnapshotTask.StoreChunk} succeeded: this many bytes are stored, and more remain. */
+    /**
+     * {@link SnapshotTask.StoreChunk} succeeded: this many bytes are stored, and more remain. They
+     * extend past the chunk if the store had the following ones.
+     */
     record Stored(SnapshotId id, long bytes) implements SnapshotEvent {}
 
     /** The last {@link SnapshotTask.StoreChunk} succeeded: the file is complete and durable. */
@@ -50,6 +54,17 @@ public sealed interface SnapshotEvent {
         /** Fills 1 Gbit/s at a round trip of 50 ms, with time to spare for both disks. */
         public static final int MAX_BYTES = 12 << 20;
     }
+
+    /** The store holds a part of a download of an earlier replica. */
+    record Interrupted(PartialSnapshot partial) implements SnapshotEvent {}
+
+    /**
+     * A full copy of a durable state has survived a restart, and a peer may still be fetching it.
+     */
+    record CopyFound(SnapshotMeta meta) implements SnapshotEvent {}
+
+    /** An unused checkpoint is being deleted, which leaves this snapshot by reference. */
+    record CopyExpired(SnapshotMeta rest) implements SnapshotEvent {}
 
     /** The host has memory for a download now. It did not send the earlier requests. */
     record FetchAdmitted() implements SnapshotEvent {}

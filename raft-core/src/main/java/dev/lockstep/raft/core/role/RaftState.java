@@ -175,7 +175,8 @@ public final class RaftState {
 
     public SnapshotFetcher snapshotFetcher() {
         if (snapshotFetcher == null) {
-            snapshotFetcher = new SnapshotFetcher(env, terms, outbox, log, snapshots);
+            snapshotFetcher =
+                    new SnapshotFetcher(env, terms, outbox, log, snapshots, configurations);
         }
         return snapshotFetcher;
     }

@@ -78,11 +78,15 @@ final class ChunkWindow {
         }
     }
 
-    /** Creates a window that awaits the first chunk, which was requested at the given time. */
-    ChunkWindow(SnapshotId id, int chunkBytes, long requestedNanos) {
+    /**
+     * Creates a window that awaits the chunk at an offset, which was requested at the given time.
+     */
+    ChunkWindow(SnapshotId id, long offset, int chunkBytes, long requestedNanos) {
         this.id = id;
         this.chunkBytes = chunkBytes;
-        chunks.put(0L, new Chunk(requestedNanos, 1, 0, chunkBytes));
+        this.stored = offset;
+        chunks.put(
+                offset, new Chunk(requestedNanos, 1, 0, Math.min(offset + chunkBytes, id.bytes())));
     }
 
     SnapshotId id() {
@@ -174,6 +178,16 @@ final class ChunkWindow {
         int limit = SnapshotEvent.WindowLimited.MAX_BYTES / chunkBytes;
         ceiling = Math.min(MAX_CHUNKS, ceiling + CEILING_GROWTH);
         capacity = (int) Math.min((long) ceiling, Math.max(MIN_CHUNKS, Math.min(wanted, limit)));
+    }
+
+    /**
+     * Skips the bytes before an offset, except for those of a requested chunk that extends past it.
+     */
+    void skipTo(long offset) {
+        while (!chunks.isEmpty() && chunks.firstEntry().getValue().end <= offset) {
+            chunks.pollFirstEntry();
+        }
+        stored = chunks.isEmpty() ? Math.max(stored, offset) : chunks.firstKey();
     }
 
     /** Returns whether chunks have been lost recently. */

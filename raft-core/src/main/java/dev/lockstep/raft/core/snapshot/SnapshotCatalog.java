@@ -121,6 +121,17 @@ public final class SnapshotCatalog {
         held.sort(Comparator.comparingLong(one -> one.position().index()));
     }
 
+    public void onCopyFound(SnapshotMeta meta) {
+        if (meta.position().index() <= newestIndex()) {
+            addOlder(meta);
+        }
+    }
+
+    public void onCopyExpired(SnapshotMeta rest) {
+        held.replaceAll(
+                one -> !one.lost && one.position().equals(rest.position()) ? new Held(rest) : one);
+    }
+
     boolean isEmpty() {
         return held.isEmpty();
     }

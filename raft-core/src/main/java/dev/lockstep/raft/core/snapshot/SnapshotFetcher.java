@@ -3,6 +3,7 @@ package dev.lockstep.raft.core.snapshot;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.core.log.Configurations;
 import dev.lockstep.raft.core.log.LogView;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.Outbox;
@@ -10,6 +11,7 @@ import dev.lockstep.raft.core.state.TermState;
 import dev.lockstep.raft.message.FetchSnapshot;
 import dev.lockstep.raft.message.InstallSnapshot;
 import dev.lockstep.raft.message.SnapshotChunk;
+import dev.lockstep.raft.model.PartialSnapshot;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotId;
@@ -41,6 +43,7 @@ public final class SnapshotFetcher {
     private final Outbox outbox;
     private final LogView log;
     private final SnapshotCatalog snapshots;
+    private final Configurations configurations;
 
     /** The replica last asked, or null if no request is outstanding. */
     private @Nullable ReplicaId source;
@@ -63,6 +66,9 @@ public final class SnapshotFetcher {
     /** The partly downloaded file, or null. */
     private @Nullable ChunkWindow window;
 
+    /** Null until the window's file has been requested. */
+    private @Nullable SourceSearch search;
+
     private long atLeast;
 
     /** The index of the last snapshot that arrived corrupt, or 0. */
@@ -79,7 +85,9 @@ public final class SnapshotFetcher {
             TermState terms,
             Outbox outbox,
             LogView log,
-            SnapshotCatalog snapshots) {
+            SnapshotCatalog snapshots,
+            Configurations configurations) {
+        this.configurations = configurations;
         this.env = env;
         this.terms = terms;
         this.outbox = outbox;
@@ -120,6 +128,22 @@ public final class SnapshotFetcher {
                 * (window == null ? env.options().snapshotChunkBytes() : window.chunkBytes());
     }
 
+    /** Adopts the download of an earlier replica. It continues with the next offer. */
+    public void onInterrupted(PartialSnapshot partial) {
+        if (window != null) {
+            return;
+        }
+        window =
+                new ChunkWindow(
+                        partial.id(),
+                        partial.storedBytes(),
+                        env.options().snapshotChunkBytes(),
+                        env.now());
+        if (partial.id().position().term() > terms.current()) {
+            forget(); // the replica was reset; see isUseful
+        }
+    }
+
     /** Handles an offer, which the leader repeats as long as necessary. */
     public void onOffer(ReplicaId leader, InstallSnapshot offer) {
         want(leader, offer.source(), offer.base());
@@ -151,6 +175,10 @@ public final class SnapshotFetcher {
         atLeast = Math.max(Math.max(base, log.base().index()), intactFrom);
         if (window != null && window.id().position().index() < atLeast) {
             forget();
+        }
+        if (window != null && search == null) {
+            search = new SourceSearch(env, configurations);
+            window.restart(env.now());
         }
         // The named source may be down; the leader always has a usable snapshot.
         ask(timeouts % 2 == 0 ? named : offering);
@@ -214,12 +242,13 @@ public final class SnapshotFetcher {
         SnapshotId theirs = chunk.id();
         if (theirs == null) {
             if (from.equals(source)) {
-                nothingThere();
+                nothingThere(from);
             }
             return;
         }
         if (window == null && source != null && chunk.offset() == 0 && isUseful(theirs)) {
-            window = new ChunkWindow(theirs, chunk.bytes().size(), activeNanos);
+            window = new ChunkWindow(theirs, 0, chunk.bytes().size(), activeNanos);
+            search = new SourceSearch(env, configurations);
         }
         // Accept the chunk from any sender: the previous source may just be slow.
         if (window == null || !theirs.equals(window.id())) {
@@ -255,6 +284,9 @@ public final class SnapshotFetcher {
         } else if (download.hasGapBefore(chunk.offset())) {
             request(from, List.of(download.probeOvertaken(chunk.offset())));
         }
+        if (search != null) {
+            search.onChunk(from);
+        }
         timeouts = 0;
         source = from;
         activeNanos = env.now();
@@ -270,12 +302,21 @@ public final class SnapshotFetcher {
         }
     }
 
-    private void nothingThere() {
+    private void nothingThere(ReplicaId from) {
         if (window != null && emptyProbes > 0) {
             emptyProbes--; // the probe waited behind a slow first chunk
             return;
         }
         if (storing) {
+            return;
+        }
+        ReplicaId other =
+                window == null || search == null ? null : search.next(from, window.storedBytes());
+        if (other != null) {
+            source = other;
+            activeNanos = env.now();
+            slowNanos = 0;
+            probe(other);
             return;
         }
         // An idle leader cannot take a later snapshot, but it replaces a corrupt one.
@@ -294,6 +335,7 @@ public final class SnapshotFetcher {
             return;
         }
         download.onStored(env.now());
+        download.skipTo(stored.bytes());
         activeNanos = env.now();
         giveUpIfNotNeeded();
         if (source != null) {

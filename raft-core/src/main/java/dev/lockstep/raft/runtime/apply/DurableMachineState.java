@@ -5,12 +5,14 @@ import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.InitialStore;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.runtime.checkpoint.CheckpointStore;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.Note;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks a {@link DurableStateMachine}'s position and builds the notes for each commit. Replayed
@@ -38,6 +40,7 @@ public final class DurableMachineState {
     private boolean obsolete;
 
     private InitialStore initialStore = InitialStore.UNKNOWN;
+    private @Nullable CheckpointStore checkpoints;
     private LogPosition reached;
 
     /** The results of all session commands after this index are stored. */
@@ -73,6 +76,18 @@ public final class DurableMachineState {
     /** Describes the store as it was opened, if it had no commit yet. */
     public InitialStore initialStore() {
         return obsolete ? InitialStore.UNKNOWN : initialStore;
+    }
+
+    public void setCheckpoints(CheckpointStore store) {
+        checkpoints = store;
+    }
+
+    /**
+     * Returns the replica's snapshot store if the state machine has checkpoints. Thread-safe once
+     * open.
+     */
+    public @Nullable CheckpointStore checkpoints() {
+        return checkpoints;
     }
 
     /** Has the state cleared before its next use, even if the store has no notes. */

@@ -9,8 +9,11 @@ import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.backup.RecoveredHistory;
+import dev.lockstep.raft.runtime.checkpoint.CheckpointStore;
+import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.Note;
+import dev.lockstep.raft.spi.SnapshotStore;
 import java.io.IOException;
 import java.util.List;
 import java.util.OptionalLong;
@@ -27,12 +30,26 @@ public final class DurableStateOpener {
     private final GroupId group;
     private final RecoveredReplica recovered;
     private final DurableStateMachine machine;
+    private @Nullable CheckpointStore checkpoints;
 
     public DurableStateOpener(
             GroupId group, RecoveredReplica recovered, DurableStateMachine machine) {
         this.group = group;
         this.recovered = recovered;
         this.machine = machine;
+    }
+
+    /** Like {@link #open()}, and also opens the state machine's checkpoints, if it has any. */
+    public DurableMachineState open(SnapshotStore snapshots) throws IOException {
+        if (!(machine instanceof CheckpointStateMachine files)) {
+            return open();
+        }
+        CheckpointStore found = new CheckpointStore(group, snapshots, files);
+        checkpoints = found;
+        DurableMachineState state = open();
+        found.deleteLeftovers();
+        state.setCheckpoints(found);
+        return state;
     }
 
     /**
@@ -166,7 +183,10 @@ public final class DurableStateOpener {
             throws StorageException {
         LogPosition reached = stored.reached();
         LogPosition begin = snapshot == null ? recovered.base() : snapshot.position();
-        boolean isReference = snapshot != null && snapshot.byReference();
+        boolean isReference =
+                snapshot != null
+                        && snapshot.byReference()
+                        && (checkpoints == null || !checkpoints.has(begin));
         if (reached.index() < begin.index() && !isReference) {
             return; // the store will be restored from the snapshot
         }

@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.checkpoint.CheckpointStore;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.spi.SnapshotReader;
@@ -15,6 +16,7 @@ import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +48,7 @@ final class SnapshotRestorer {
             List<SnapshotId> all = store.list(group);
             for (SnapshotId id : all) {
                 if (id.position().equals(meta.position())) {
-                    Fault fault = restore(store.open(group, id), id);
+                    Fault fault = restore(open(store, id), id);
                     // An interrupted read says nothing about the file.
                     if (fault != null
                             && fault.code() == Fault.Code.SNAPSHOT_CORRUPT
@@ -69,6 +71,14 @@ final class SnapshotRestorer {
         }
     }
 
+    private InputStream open(SnapshotStore store, SnapshotId id) throws IOException {
+        return store instanceof CheckpointStore checkpoints
+                        && durable != null
+                        && durable.canReplayFrom(id.position().index())
+                ? checkpoints.openSessions(group, id)
+                : store.open(group, id);
+    }
+
     private @Nullable Fault restore(InputStream file, SnapshotId id) {
         SnapshotReader reader = null;
         try (InputStream in = new BufferedInputStream(file, 1 << 16)) {
@@ -85,8 +95,13 @@ final class SnapshotRestorer {
                 durable.clearObsolete();
             }
             InputStream section = calls.untilCancelled(reader.section(SnapshotSection.APPLICATION));
-            calls.run(() -> machine.restore(new DataInputStream(section)));
-            reader.finish();
+            CheckpointStore checkpoints = durable == null ? null : durable.checkpoints();
+            if (checkpoints != null && checkpoints.has(id.position())) {
+                calls.run(() -> checkpoints.restore(id, section));
+            } else {
+                calls.run(() -> machine.restore(new DataInputStream(section)));
+                reader.finish();
+            }
             if (durable != null) {
                 durable.restored(id.position());
             }

@@ -3,6 +3,8 @@ package dev.lockstep.raft.runtime.apply;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.SnapshotMeta;
+import dev.lockstep.raft.runtime.checkpoint.CapturedCheckpoint;
+import dev.lockstep.raft.runtime.checkpoint.CheckpointStore;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.queue.ApplyLoad;
@@ -11,6 +13,7 @@ import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.DurableStateMachine;
+import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.IOException;
@@ -30,6 +33,7 @@ public final class StateSnapshots {
     private final EventFeed events;
     private final Clock clock;
     private final Applier applier;
+    private boolean syncFailed;
 
     StateSnapshots(
             GroupId group,
@@ -106,6 +110,43 @@ public final class StateSnapshots {
         return machine instanceof CheckpointStateMachine;
     }
 
+    public @Nullable CheckpointStore checkpoints() {
+        return durable == null ? null : durable.checkpoints();
+    }
+
+    private SnapshotSource fullState() throws IOException {
+        CheckpointStore checkpoints = checkpoints();
+        return checkpoints == null ? machine.snapshot() : checkpoints.capture();
+    }
+
+    /**
+     * Enqueues a checkpoint whose files a download may reuse. The callback gets null if there is
+     * none.
+     */
+    public void captureFiles(Consumer<@Nullable CapturedCheckpoint> then) {
+        queue.execute(
+                () -> {
+                    if (durable == null || durable.isObsolete() || !applier.isRunning()) {
+                        then.accept(null);
+                    } else {
+                        captureNow(
+                                false,
+                                state -> then.accept((CapturedCheckpoint) state.application()),
+                                cause -> then.accept(null));
+                    }
+                });
+    }
+
+    /** Runs an action on the apply thread, if the state has reached an index by then. */
+    public void ifApplied(long index, Runnable action) {
+        queue.execute(
+                () -> {
+                    if (applier.isRunning() && applier.appliedIndex() >= index) {
+                        action.run();
+                    }
+                });
+    }
+
     private void captureNow(
             boolean byReference, Consumer<CapturedState> then, Consumer<Throwable> failed) {
         ApplyLoad load = queue.load();
@@ -113,9 +154,7 @@ public final class StateSnapshots {
         load.capturing(true);
         CapturedState captured;
         try {
-            captured =
-                    new CapturedState(
-                            applier.state().save(), byReference ? null : machine.snapshot());
+            captured = new CapturedState(applier.state().save(), byReference ? null : fullState());
         } catch (Throwable e) {
             failed.accept(e);
             return;
@@ -164,11 +203,15 @@ public final class StateSnapshots {
      * Syncs a durable state machine on the calling thread, covering at least all batches applied so
      * far. A failure stops the applier, and the caller reports it.
      */
-    public void syncDurableState() throws IOException {
+    public synchronized void syncDurableState() throws IOException {
+        if (syncFailed) { // a checkpoint and a snapshot by reference sync from different threads
+            throw new IOException("an earlier sync of the store has failed");
+        }
         if (durable != null) {
             try {
                 durable.sync();
             } catch (Throwable e) {
+                syncFailed = true;
                 applier.stop();
                 throw e;
             }

@@ -239,7 +239,7 @@ public final class GroupOpener {
         }
         try {
             DurableMachineState state =
-                    new DurableStateOpener(request.group(), found, machine).open();
+                    new DurableStateOpener(request.group(), found, machine).open(store.snapshots());
             if (request.isReset()) {
                 state.markObsolete();
             }
@@ -329,6 +329,7 @@ public final class GroupOpener {
             return;
         }
         request.handle().lifecycle().opened(replica);
+        replica.resumeTransfers();
         if (request.handle().context().coreLoop().isDraining()) {
             request.handle().operator().drainChanged();
         }

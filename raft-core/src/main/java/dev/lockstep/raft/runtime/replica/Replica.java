@@ -488,6 +488,11 @@ public final class Replica implements GroupTurn.Owner {
 
     // ---- snapshots ----
 
+    /** Tells the core about the transfers that a restart has interrupted. */
+    public void resumeTransfers() {
+        snapshots.resumeTransfers();
+    }
+
     /** Restores the state machine from the newest snapshot. Called before any event. */
     public void restore(SnapshotMeta snapshot) {
         applyTracker.startAfter(snapshot.position().index());

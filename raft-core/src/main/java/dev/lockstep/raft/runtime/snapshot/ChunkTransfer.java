@@ -9,6 +9,9 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.apply.StateSnapshots;
+import dev.lockstep.raft.runtime.checkpoint.CheckpointReceiver;
+import dev.lockstep.raft.runtime.checkpoint.CheckpointStore;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.spi.SnapshotStore;
@@ -28,6 +31,7 @@ final class ChunkTransfer {
     private final SnapshotOwner replica;
     private final GroupLogger log;
     private final SnapshotStore store;
+    private final StateSnapshots applied;
     private final Executor receiveLoop;
     private final DownloadAdmission admission;
     private final SpaceCheck space;
@@ -42,6 +46,7 @@ final class ChunkTransfer {
             SnapshotOwner replica,
             GroupLogger log,
             SnapshotStore store,
+            StateSnapshots applied,
             Executor receiveLoop,
             DownloadAdmission admission,
             SpaceCheck space) {
@@ -51,6 +56,7 @@ final class ChunkTransfer {
         this.replica = replica;
         this.log = log;
         this.store = store;
+        this.applied = applied;
         this.receiveLoop = receiveLoop;
     }
 
@@ -75,9 +81,7 @@ final class ChunkTransfer {
                     } catch (Throwable e) { // the core must get an event, or the fetch hangs
                         event = unusable(id, e);
                     }
-                    if (event == null) {
-                        receive(id, () -> verify(id));
-                    } else {
+                    if (event != null) {
                         SnapshotEvent result = event;
                         replica.post(
                                 () -> {
@@ -95,27 +99,65 @@ final class ChunkTransfer {
 
     /** A step of receiving a snapshot. */
     private interface Step {
-        /** Returns the event for the core, or null if verification must continue. */
+        /** Returns the event for the core, or null if it has arranged another step. */
         @Nullable SnapshotEvent run() throws IOException;
     }
 
     private @Nullable SnapshotEvent store(SnapshotTask.StoreChunk task) throws IOException {
-        if (task.offset() == 0) {
+        // A checkpoint goes to another directory, and its receiver checks the space there.
+        if (task.offset() == 0 && !(store instanceof CheckpointStore)) {
             space.check(task.id());
         }
         store.receive(group, task.id(), task.offset(), task.bytes());
-        long stored = task.offset() + task.bytes().size();
-        return stored < task.id().bytes() ? new SnapshotEvent.Stored(task.id(), stored) : null;
+        SnapshotId id = task.id();
+        if (!(store instanceof CheckpointStore checkpoints)) {
+            return stored(id, task.offset() + task.bytes().size());
+        }
+        CheckpointReceiver receiver = checkpoints.receiver();
+        if (!receiver.needsLocalFiles()) {
+            return unpack(id, receiver);
+        }
+        applied.captureFiles(
+                local ->
+                        receive(
+                                id,
+                                () -> {
+                                    receiver.reuse(local);
+                                    return unpack(id, receiver);
+                                }));
+        return null;
+    }
+
+    private @Nullable SnapshotEvent unpack(SnapshotId id, CheckpointReceiver receiver)
+            throws IOException {
+        long next = receiver.advance();
+        return next < 0 ? continueWith(id, () -> unpack(id, receiver)) : stored(id, next);
+    }
+
+    private @Nullable SnapshotEvent stored(SnapshotId id, long bytes) {
+        return bytes < id.bytes()
+                ? new SnapshotEvent.Stored(id, bytes)
+                : continueWith(id, () -> verify(id));
+    }
+
+    private @Nullable SnapshotEvent continueWith(SnapshotId id, Step next) {
+        receive(id, next);
+        return null;
     }
 
     private @Nullable SnapshotEvent verify(SnapshotId id) throws IOException {
         SnapshotMeta meta = store.prove(group, id);
-        return meta == null ? null : new SnapshotEvent.Received(id, meta);
+        return meta == null
+                ? continueWith(id, () -> verify(id))
+                : new SnapshotEvent.Received(id, meta);
     }
 
     private SnapshotEvent unusable(SnapshotId id, Throwable cause) {
         if (!(cause instanceof DiskFullException)) {
             log.warn(LOG, "{}: discarding the fetched data of snapshot {}", group, id, cause);
+            if (store instanceof CheckpointStore) {
+                endDownload(false);
+            }
             if (cause instanceof StorageException named
                     && named.fault().code() == Fault.Code.SNAPSHOT_CORRUPT) {
                 return new SnapshotEvent.Corrupt(id);
@@ -128,14 +170,24 @@ final class ChunkTransfer {
     }
 
     void abandon(SnapshotTask.Abandon task) {
-        receiveLoop.execute(
-                () -> {
-                    try {
-                        store.abandon(group);
-                    } catch (IOException | RuntimeException e) {
-                        log.warn(LOG, "{}: could not delete a partial snapshot", group, e);
-                    }
-                });
+        receiveLoop.execute(() -> endDownload(false));
+    }
+
+    /** Leaves a partial download to the group's next replica. */
+    void suspend() {
+        receiveLoop.execute(() -> endDownload(true));
+    }
+
+    private void endDownload(boolean mayResume) {
+        try {
+            if (mayResume) {
+                store.suspend(group);
+            } else {
+                store.abandon(group);
+            }
+        } catch (IOException | RuntimeException e) {
+            log.warn(LOG, "{}: could not delete a partial snapshot", group, e);
+        }
     }
 
     /** Skips queued receive steps, because the replica has closed or halted. */

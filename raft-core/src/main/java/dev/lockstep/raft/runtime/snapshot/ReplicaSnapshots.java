@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.PartialSnapshot;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.runtime.admin.Waiter;
@@ -16,6 +17,8 @@ import dev.lockstep.raft.runtime.apply.ApplyFaults;
 import dev.lockstep.raft.runtime.apply.CaptureTurns;
 import dev.lockstep.raft.runtime.apply.CapturedState;
 import dev.lockstep.raft.runtime.apply.StateSnapshots;
+import dev.lockstep.raft.runtime.checkpoint.CapturedCheckpoint;
+import dev.lockstep.raft.runtime.checkpoint.CheckpointStore;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
@@ -24,9 +27,11 @@ import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.RaftListener;
+import dev.lockstep.raft.spi.SnapshotReader;
 import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.SnapshotWriter;
 import java.io.IOException;
+import java.io.InputStream;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,6 +56,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private final EventLoop receiveLoop;
     private final EventLoop readLoop;
     private final RaftListener listener;
+    private final @Nullable CheckpointExpiry expiry;
     private @Nullable Helpers helpers;
     private @Nullable DivergedStateWriter diverged;
     private long newest;
@@ -89,7 +95,18 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         this.view = view;
         this.applier = applier;
         this.applied = applier.newSnapshots();
-        this.store = store;
+        CheckpointStore checkpoints = applied.checkpoints();
+        this.store = checkpoints == null ? store : checkpoints;
+        this.expiry =
+                checkpoints == null
+                        ? null
+                        : new CheckpointExpiry(
+                                replica,
+                                checkpoints,
+                                applied,
+                                writeLoop,
+                                receiveLoop::execute,
+                                meta -> isWanted() && syncStore(meta));
         this.memory = memory;
         this.writeLoop = writeLoop;
         this.receiveLoop = receiveLoop;
@@ -120,6 +137,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
                                     replica,
                                     log,
                                     store,
+                                    applied,
                                     receiving,
                                     download,
                                     this::checkDownload),
@@ -159,12 +177,58 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
                 });
     }
 
+    /** Reports the download and the checkpoints of an earlier replica to the core. */
+    public void resumeTransfers() {
+        PartialSnapshot partial = store.interrupted(group);
+        if (partial != null) {
+            replica.step(new Event.Snapshots(new SnapshotEvent.Interrupted(partial)));
+        }
+        if (store instanceof CheckpointStore checkpoints && checkpoints.hadFiles()) {
+            checkpoints.published().forEach(this::copyFound);
+            filesChanged();
+        }
+    }
+
+    private void copyFound(SnapshotMeta meta) {
+        replica.step(new Event.Snapshots(new SnapshotEvent.CopyFound(meta)));
+    }
+
+    private void filesChanged() {
+        if (expiry != null) {
+            expiry.onActivity();
+        }
+    }
+
+    private boolean isCheckpoint(SnapshotId id) {
+        return store instanceof CheckpointStore checkpoints && checkpoints.has(id.position());
+    }
+
+    /** Keeps a copy of a durable state, so that a peer's download can resume. */
+    private boolean keepIfCopy(SnapshotId id) {
+        if (!applied.isDurable() || isCheckpoint(id)) {
+            return applied.isDurable();
+        }
+        try (InputStream in = store.open(group, id)) {
+            SnapshotMeta meta = new SnapshotReader(in, "snapshot " + id).meta();
+            if (!meta.byReference()) {
+                replica.post(() -> copyFound(meta));
+            }
+            return !meta.byReference();
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
     /** Runs on the apply thread, so that the core learns the size before the log is replayed. */
     private void reportSize(SnapshotMeta recovered) {
         try {
             for (SnapshotId id : store.list(group)) {
                 if (id.position().equals(recovered.position())) {
-                    replica.post(() -> measured(recovered, id));
+                    replica.post(
+                            () ->
+                                    measured(
+                                            isCheckpoint(id) ? recovered.ofTheLog() : recovered,
+                                            id));
                 }
             }
         } catch (IOException | RuntimeException e) {
@@ -184,7 +248,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private void deleteBefore(LogPosition restored) {
         try {
             for (SnapshotId id : store.list(group)) {
-                if (!ended && id.position().index() < restored.index()) {
+                if (!ended && id.position().index() < restored.index() && !keepIfCopy(id)) {
                     store.delete(group, id.position());
                 }
             }
@@ -242,6 +306,9 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         if (copying != null) {
             copying.cancel();
         }
+        if (expiry != null) {
+            expiry.close();
+        }
         helpers().chunks.close();
         helpers().reader.close();
         helpers().waiters.failAll(cause);
@@ -270,13 +337,13 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     }
 
     /**
-     * Discards a partial download and work that has not started, because the replica has closed.
+     * Suspends a download and discards work that has not started, because the replica has closed.
      */
     public void close() {
         if (diverged != null) {
             diverged.close();
         }
-        abandon(new SnapshotTask.Abandon());
+        helpers().chunks.suspend();
     }
 
     // ---- taking ----
@@ -385,14 +452,15 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
             CaptureTurns.Turn turn,
             long stateBytes,
             @Nullable CopySpace space) {
+        boolean refersToStore = meta.byReference() || store instanceof CheckpointStore;
         turn.working(() -> 0);
         memory.writes.charge(SnapshotMemory.FILE_BYTES);
         try {
-            if (isWanted() && (!meta.byReference() || syncStore(meta))) {
+            if (isWanted() && (!refersToStore || syncStore(meta))) {
                 if (applied.isDurable()) {
                     measureStore(stateBytes, space);
                 }
-                SnapshotId id = store.write(group, meta, whileWanted(state, turn, space));
+                SnapshotId id = publish(meta, state, turn, space);
                 log.info(LOG, "{}: snapshot {} is durable", group, id);
                 replica.post(() -> taken(meta, id));
             }
@@ -439,6 +507,28 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
             replica.post(() -> replica.fail(ApplyFaults.notSynced(group, meta.position(), e)));
             return false;
         }
+    }
+
+    private SnapshotId publish(
+            SnapshotMeta meta,
+            CapturedState state,
+            CaptureTurns.Turn turn,
+            @Nullable CopySpace space)
+            throws IOException {
+        if (store instanceof CheckpointStore checkpoints
+                && state.application() instanceof CapturedCheckpoint files) {
+            turn.working(files::readBytes);
+            try {
+                return checkpoints.write(
+                        group,
+                        meta,
+                        whileWanted(new CapturedState(state.replicated(), null), turn, null),
+                        files);
+            } finally {
+                replica.post(this::filesChanged);
+            }
+        }
+        return store.write(group, meta, whileWanted(state, turn, space));
     }
 
     private SnapshotStore.Content whileWanted(
@@ -571,6 +661,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
 
     @Override
     public void storeChunk(SnapshotTask.StoreChunk task) {
+        filesChanged();
         helpers().chunks.storeChunk(task);
     }
 
@@ -589,6 +680,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
 
     @Override
     public void abandon(SnapshotTask.Abandon task) {
+        filesChanged();
         helpers().chunks.abandon(task);
     }
 

@@ -5,7 +5,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
-/** Adapts a {@link DiskIo.File} to streams that start at offset 0. */
+/** Adapts a {@link DiskIo.File} to streams. */
 public final class DiskStreams {
     /** Output is synced at this interval, so that the log's syncs never wait for a whole file. */
     static final int SYNCED_BYTES = 4 << 20;
@@ -14,8 +14,13 @@ public final class DiskStreams {
 
     /** Returns an unbuffered stream. Closing it neither syncs nor closes the file. */
     public static OutputStream writing(DiskIo.File file) {
+        return writing(file, 0);
+    }
+
+    /** Like {@link #writing(DiskIo.File)}, from an offset. */
+    public static OutputStream writing(DiskIo.File file, long offset) {
         return new OutputStream() {
-            private long position;
+            private long position = offset;
             private long unsynced;
 
             @Override

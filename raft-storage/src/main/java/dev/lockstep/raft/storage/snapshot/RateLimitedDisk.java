@@ -49,7 +49,8 @@ public final class RateLimitedDisk implements DiskIo {
 
     @Override
     public File open(String name) throws IOException {
-        return disk.open(name);
+        File opened = disk.open(name);
+        return SnapshotName.isTemporary(name) ? new PacedFile(opened, limiter) : opened;
     }
 
     @Override

@@ -14,6 +14,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -63,6 +64,10 @@ final class SnapshotCatalog {
                 names.add(name);
             }
         }
+    }
+
+    Set<String> names() {
+        return Collections.unmodifiableSet(names);
     }
 
     List<SnapshotId> list(GroupId group) throws IOException {

@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage.snapshot;
 
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.PartialSnapshot;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
@@ -44,13 +45,17 @@ public final class SnapshotFiles implements SnapshotStore, Closeable {
         this.spaceGuard = spaceGuard;
         this.catalog = new SnapshotCatalog(disk);
         this.recovery = new SnapshotRecovery(disk, catalog);
-        this.downloads = new SnapshotDownloads(catalog, spaceGuard);
+        this.downloads = new SnapshotDownloads(disk, catalog, spaceGuard);
     }
 
-    /** Deletes temporary files left by an earlier process. */
+    /** Deletes temporary files left by an earlier process, except downloads that can resume. */
     public static void removeUnfinished(DiskIo disk) throws IOException {
-        for (String name : disk.list()) {
-            if (SnapshotName.isTemporary(name)) {
+        List<String> names = disk.list();
+        Set<Long> resumable = SnapshotDownloads.findResumable(disk, names).keySet();
+        for (String name : names) {
+            if (SnapshotName.isTemporary(name)
+                    && (SnapshotName.isTaken(name)
+                            || !resumable.contains(SnapshotName.groupKey(name)))) {
                 disk.delete(name);
             }
         }
@@ -63,7 +68,8 @@ public final class SnapshotFiles implements SnapshotStore, Closeable {
      */
     public static void deleteAll(DiskIo disk, Set<Long> removed) throws IOException {
         for (String name : disk.list()) {
-            if (SnapshotName.isPublished(name) && removed.contains(SnapshotName.groupKey(name))) {
+            if ((SnapshotName.isPublished(name) || SnapshotName.isTemporary(name))
+                    && removed.contains(SnapshotName.groupKey(name))) {
                 disk.delete(name);
             }
         }
@@ -214,7 +220,17 @@ public final class SnapshotFiles implements SnapshotStore, Closeable {
 
     @Override
     public void abandon(GroupId group) throws IOException {
-        downloads.abandon(group);
+        downloads.discard(group);
+    }
+
+    @Override
+    public void suspend(GroupId group) throws IOException {
+        downloads.suspend(group);
+    }
+
+    @Override
+    public @Nullable PartialSnapshot interrupted(GroupId group) {
+        return downloads.interrupted(group);
     }
 
     @Override
@@ -263,6 +279,13 @@ public final class SnapshotFiles implements SnapshotStore, Closeable {
     public void bytesPerSecond(long limit) {
         if (disk instanceof RateLimitedDisk limited) {
             limited.limiter().bytesPerSecond(limit);
+        }
+    }
+
+    @Override
+    public void throttle(long bytes) {
+        if (disk instanceof RateLimitedDisk limited) {
+            limited.limiter().throttle(bytes);
         }
     }
 }

@@ -12,7 +12,7 @@ public final class SnapshotName {
     private static final Pattern PUBLISHED =
             Pattern.compile("snap-[0-9a-f]{16}-[0-9a-f]{16}-[0-9a-f]{16}\\.dat");
     private static final Pattern TEMPORARY =
-            Pattern.compile("snap-[0-9a-f]{16}-(taken|fetched)\\.tmp");
+            Pattern.compile("snap-[0-9a-f]{16}-(taken|fetched|progress)\\.tmp");
     private static final int KEY_AT = 5;
     private static final int TERM_AT = 22;
     private static final int INDEX_AT = 39;
@@ -56,6 +56,16 @@ public final class SnapshotName {
     /** Returns the temporary name of a downloaded snapshot. */
     public static String fetched(GroupId group) {
         return prefix(group) + "fetched.tmp";
+    }
+
+    /** Returns the name of the {@code ProgressRecord} for a temporary file's group. */
+    static String progress(String file) {
+        return file.substring(0, TERM_AT) + "progress.tmp";
+    }
+
+    /** Returns the name of the download for a temporary file's group. */
+    static String download(String file) {
+        return file.substring(0, TERM_AT) + "fetched.tmp";
     }
 
     public static boolean isPublished(String file) {

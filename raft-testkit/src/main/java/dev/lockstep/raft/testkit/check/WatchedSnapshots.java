@@ -3,6 +3,7 @@ package dev.lockstep.raft.testkit.check;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.PartialSnapshot;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
@@ -71,6 +72,16 @@ final class WatchedSnapshots implements SnapshotStore {
     @Override
     public void abandon(GroupId group) throws IOException {
         store.abandon(group);
+    }
+
+    @Override
+    public void suspend(GroupId group) throws IOException {
+        store.suspend(group);
+    }
+
+    @Override
+    public @Nullable PartialSnapshot interrupted(GroupId group) {
+        return store.interrupted(group);
     }
 
     @Override
