@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,6 +29,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Transfers a durable state from n1 to n3, as a checkpoint or packed. */
+@Tag("slow")
+@Tag("simulation")
 class FileTransferTest {
     private static final List<NodeId> NODES =
             List.of(NodeId.of("n1"), NodeId.of("n2"), NodeId.of("n3"));
