@@ -9,7 +9,10 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.BloomFilter;
 import org.rocksdb.CompressionType;
+import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -20,6 +23,9 @@ import org.rocksdb.WriteOptions;
 final class JRaftStore extends StateMachineAdapter {
     private static final byte[] APPLIED_KEY = {0};
 
+    /** Whether to read each old value, as {@code raft-rocksdb} does for its hash. */
+    private static final boolean LOOKS_UP = Boolean.getBoolean("store.lookups");
+
     private final Counter counter;
     private final RocksDB database;
     private final WriteOptions unsynced;
@@ -27,16 +33,25 @@ final class JRaftStore extends StateMachineAdapter {
     JRaftStore(Path directory, Counter counter) throws IOException {
         this.counter = counter;
         try {
-            database =
-                    RocksDB.open(
-                            new Options()
-                                    .setCreateIfMissing(true)
-                                    .setCompressionType(CompressionType.LZ4_COMPRESSION),
-                            directory.toString());
+            database = RocksDB.open(options(), directory.toString());
         } catch (RocksDBException e) {
             throw new IOException(e);
         }
         unsynced = new WriteOptions().setDisableWAL(true);
+    }
+
+    private static Options options() {
+        Options options =
+                new Options()
+                        .setCreateIfMissing(true)
+                        .setCompressionType(CompressionType.LZ4_COMPRESSION);
+        if (LOOKS_UP) {
+            options.setTableFormatConfig(
+                    new BlockBasedTableConfig()
+                            .setFilterPolicy(new BloomFilter(10))
+                            .setBlockCache(new LRUCache(256 << 20)));
+        }
+        return options;
     }
 
     @Override
@@ -49,7 +64,11 @@ final class JRaftStore extends StateMachineAdapter {
                 counter.apply(command);
                 byte[] value = new byte[command.remaining()];
                 command.get(command.position(), value);
-                batch.put(StoreKeys.of(command), value);
+                byte[] key = StoreKeys.of(command);
+                if (LOOKS_UP) {
+                    database.get(key);
+                }
+                batch.put(key, value);
                 index = entries.getIndex();
                 if (entries.done() != null) {
                     waiting.add(entries.done());
