@@ -30,6 +30,16 @@ public interface CheckpointStateMachine extends DurableStateMachine {
     void checkpoint(Path target) throws IOException;
 
     /**
+     * Checks a file of a new checkpoint against the store's own checksums, so that corruption does
+     * not spread to other replicas and backups. Runs on another thread, concurrently with the other
+     * methods. The default checks nothing.
+     *
+     * @throws IOException if the file is corrupt; the checkpoint is discarded, and the replica
+     *     keeps running
+     */
+    default void verifyCheckpointFile(Path file) throws IOException {}
+
+    /**
      * Replaces the state with a checkpoint of any replica, under the rules of {@link #restore}. The
      * notes in the checkpoint must be discarded.
      *

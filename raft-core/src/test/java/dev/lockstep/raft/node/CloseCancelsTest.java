@@ -6,12 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateHasher;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -20,6 +23,7 @@ import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Closing ends a state machine's long calls. Each call here would otherwise never return. */
 @Timeout(60)
@@ -112,6 +116,58 @@ class CloseCancelsTest {
 
         RaftGroup third = host.open("own", ALONE, new SumMachine());
         assertThat(get(third.propose(Payload.of(1))).asLong()).isEqualTo(8);
+    }
+
+    @Test
+    void checkpointRestoreIsInterruptedAndNotCommitted(@TempDir Path directory) throws Exception {
+        class Endless extends SumMachine implements CheckpointStateMachine {
+            volatile boolean hasCommitted;
+
+            @Override
+            public Path checkpointDirectory() {
+                return directory;
+            }
+
+            @Override
+            public void checkpoint(Path target) throws IOException {
+                Files.createDirectory(target);
+            }
+
+            @Override
+            public void restoreCheckpoint(Path source) {
+                begun.complete(true);
+                while (!Thread.currentThread().isInterrupted()) {
+                    LockSupport.park();
+                }
+            }
+
+            @Override
+            public List<Note> open() {
+                return List.of();
+            }
+
+            @Override
+            public void commit(List<Note> notes) {
+                hasCommitted = true;
+            }
+
+            @Override
+            public void sync() {}
+
+            @Override
+            public void clear() {}
+        }
+        RaftHost host = cluster.startAlone("n1");
+        RaftGroup first = openAndWrite(host, new Endless());
+        get(first.backup()).close();
+        close(first);
+
+        Endless empty = new Endless();
+        RaftGroup second = host.open("own", ALONE, empty);
+        assertThat(get(begun)).isTrue();
+        close(second);
+        assertThat(empty.hasCommitted).isFalse();
+        assertThat(second.status().fault()).isNull();
     }
 
     @Test

@@ -195,6 +195,11 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
     }
 
     @Override
+    public final void verifyCheckpointFile(Path file) throws IOException {
+        StoreDirectory.verify(file);
+    }
+
+    @Override
     public final void restoreCheckpoint(Path source) throws IOException {
         store.stage(Objects.requireNonNull(source, "source"));
     }

@@ -12,6 +12,9 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileReader;
 
 /**
  * The files of a store. Each restore creates a database {@code db-N}, and the file {@code ACTIVE}
@@ -107,6 +110,24 @@ final class StoreDirectory {
             force(copy);
         }
         Directories.sync(target);
+    }
+
+    /** Checks the block checksums of a table file, and ignores other files. */
+    static void verify(Path file) throws IOException {
+        if (file.toString().endsWith(".sst")) {
+            try (Options options = new Options();
+                    SstFileReader reader = new SstFileReader(options)) {
+                reader.open(file.toString());
+                reader.verifyChecksum();
+            } catch (RocksDBException e) {
+                throw new IOException(
+                        "the store's file "
+                                + file.getFileName()
+                                + " failed verification: "
+                                + e.getMessage(),
+                        e);
+            }
+        }
     }
 
     private static boolean link(Path link, Path file) {

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RaftOptions;
@@ -9,10 +10,12 @@ import dev.lockstep.raft.node.Backup;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.TypedClient;
+import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.storage.tools.Replay;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -145,6 +148,25 @@ class RocksGroupTest {
 
         assertThat(client("n1").propose("word").join()).isEqualTo(42);
         assertThat(client("n3").read("word").join()).isEqualTo(42);
+    }
+
+    @Test
+    void corruptTableFileIsNotCopied() throws IOException {
+        openAll();
+        client("n1").propose("word").join();
+        assertThat(client("n1").read("word").join()).isOne();
+        group("n1").snapshot().join();
+        for (Path file : Directories.list(root.resolve("n1/db-0"))) {
+            if (file.toString().endsWith(".sst")) {
+                byte[] bytes = Files.readAllBytes(file);
+                bytes[5] ^= 1;
+                Files.write(file, bytes);
+            }
+        }
+
+        assertThatThrownBy(() -> group("n1").backup().join().close())
+                .hasMessageContaining("checksum mismatch");
+        assertThat(cluster.host("n1").findings().toString()).contains("failed verification");
     }
 
     private long replay(Path source) throws IOException {

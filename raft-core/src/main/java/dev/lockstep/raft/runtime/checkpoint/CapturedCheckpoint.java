@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
+import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.FileSnapshot;
 import dev.lockstep.raft.spi.PrivateFiles;
 import dev.lockstep.raft.spi.SnapshotSource;
@@ -28,10 +29,12 @@ import java.util.zip.CheckedInputStream;
 /** A state machine's checkpoint. Closing deletes it, unless it has become a snapshot. */
 public final class CapturedCheckpoint implements SnapshotSource {
     final Path directory;
+    private final CheckpointStateMachine machine;
     private final CRC32C body = new CRC32C();
     private final AtomicLong bodyBytes = new AtomicLong();
 
-    CapturedCheckpoint(Path directory) {
+    CapturedCheckpoint(Path directory, CheckpointStateMachine machine) {
+        this.machine = machine;
         this.directory = directory;
     }
 
@@ -59,6 +62,7 @@ public final class CapturedCheckpoint implements SnapshotSource {
                                     .toString()
                                     .replace(path.getFileSystem().getSeparator(), "/");
                     out.write(read(path, name, sessions).manifestFrame());
+                    machine.verifyCheckpointFile(path); // while it is in the page cache
                 }
             }
             sessions.writeTo(writer);

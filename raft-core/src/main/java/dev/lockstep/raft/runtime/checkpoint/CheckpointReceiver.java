@@ -1,12 +1,12 @@
 package dev.lockstep.raft.runtime.checkpoint;
 
-import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.PartialSnapshot;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.runtime.files.BusyFiles;
+import dev.lockstep.raft.runtime.files.CopySpace;
 import dev.lockstep.raft.runtime.files.ProgressRecord;
 import dev.lockstep.raft.spi.SnapshotReader;
 import dev.lockstep.raft.spi.SnapshotStore;
@@ -27,9 +27,6 @@ import org.jspecify.annotations.Nullable;
 public final class CheckpointReceiver {
     static final String DOWNLOAD = "download";
     static final String SPARE = "spare";
-
-    /** A download leaves one part in this many of its size free, for the store and the restore. */
-    private static final int RESERVE_PARTS = 10;
 
     private final GroupId group;
     private final SnapshotStore packed;
@@ -117,6 +114,7 @@ public final class CheckpointReceiver {
         beginning = null;
         if (!isValid || bytes.get(headerBytes) != Frames.MANIFEST) {
             deleteUnused();
+            CopySpace.check(id.bytes(), 0, packed.usableBytes());
             packed.receive(group, id, 0, Payload.wrap(first));
             return;
         }
@@ -195,18 +193,10 @@ public final class CheckpointReceiver {
                 missing += extent.end() - Math.max(from, extent.start());
             }
         }
-        long needed = missing + layout.id.bytes() / RESERVE_PARTS;
-        long usable = Files.getFileStore(directory).getUsableSpace();
-        refused = usable < needed;
-        if (refused) {
-            throw new DiskFullException(
-                    directory
-                            + " needs "
-                            + needed
-                            + " more bytes, but the disk has "
-                            + usable
-                            + " free");
-        }
+        long bytes = layout.id.bytes();
+        refused = true;
+        CopySpace.check(bytes, bytes - missing, Files.getFileStore(directory).getUsableSpace());
+        refused = false;
     }
 
     @Nullable SnapshotMeta prove(SnapshotId id) throws IOException {

@@ -88,7 +88,7 @@ public final class CheckpointStore implements SnapshotStore {
                 throw new IOException(
                         "the state machine's checkpoint() did not create the directory " + target);
             }
-            return new CapturedCheckpoint(directory);
+            return new CapturedCheckpoint(directory, machine);
         } catch (IOException | RuntimeException | Error e) {
             FileTrees.delete(directory);
             throw e;

@@ -19,6 +19,7 @@ import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.replica.Replica;
+import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventLoop;
@@ -34,6 +35,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -217,10 +219,20 @@ public final class GroupOpener {
         CommandTracker commands =
                 StoredCommands.find(store, request.group(), replica, request.machine());
         if (request.machine() instanceof DurableStateMachine durable) {
-            request.handle()
-                    .context()
-                    .applyQueue()
-                    .execute(() -> openState(replica, commands, durable, request));
+            Executor apply = request.handle().context().applyQueue();
+            Runnable open = () -> openState(replica, commands, durable, request);
+            if (durable instanceof CheckpointStateMachine) {
+                // A download that the previous replica is still publishing looks like a leftover.
+                host.receiveLoop()
+                        .execute(
+                                () -> {
+                                    if (!request.isClosed()) {
+                                        apply.execute(open);
+                                    }
+                                });
+            } else {
+                apply.execute(open);
+            }
         } else {
             request.handle().context().turn().post(() -> start(replica, commands, null, request));
         }

@@ -12,6 +12,7 @@ import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.apply.StateSnapshots;
 import dev.lockstep.raft.runtime.checkpoint.CheckpointReceiver;
 import dev.lockstep.raft.runtime.checkpoint.CheckpointStore;
+import dev.lockstep.raft.runtime.files.CopySpace;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.spi.SnapshotStore;
@@ -34,7 +35,7 @@ final class ChunkTransfer {
     private final StateSnapshots applied;
     private final Executor receiveLoop;
     private final DownloadAdmission admission;
-    private final SpaceCheck space;
+    private final CopyFinding finding;
 
     private volatile boolean ended;
 
@@ -49,8 +50,8 @@ final class ChunkTransfer {
             StateSnapshots applied,
             Executor receiveLoop,
             DownloadAdmission admission,
-            SpaceCheck space) {
-        this.space = space;
+            CopyFinding finding) {
+        this.finding = finding;
         this.admission = admission;
         this.group = group;
         this.replica = replica;
@@ -92,11 +93,6 @@ final class ChunkTransfer {
                 });
     }
 
-    /** Refuses a download before its first chunk is stored. */
-    interface SpaceCheck {
-        void check(SnapshotId id) throws IOException;
-    }
-
     /** A step of receiving a snapshot. */
     private interface Step {
         /** Returns the event for the core, or null if it has arranged another step. */
@@ -105,8 +101,9 @@ final class ChunkTransfer {
 
     private @Nullable SnapshotEvent store(SnapshotTask.StoreChunk task) throws IOException {
         // A checkpoint goes to another directory, and its receiver checks the space there.
-        if (task.offset() == 0 && !(store instanceof CheckpointStore)) {
-            space.check(task.id());
+        if (task.offset() == 0 && applied.isDurable() && !(store instanceof CheckpointStore)) {
+            store.abandon(group);
+            CopySpace.check(task.id().bytes(), 0, store.usableBytes());
         }
         store.receive(group, task.id(), task.offset(), task.bytes());
         SnapshotId id = task.id();
@@ -153,6 +150,9 @@ final class ChunkTransfer {
     }
 
     private SnapshotEvent unusable(SnapshotId id, Throwable cause) {
+        if (cause instanceof DiskFullException && applied.isDurable()) {
+            replica.post(() -> finding.report(cause));
+        }
         if (!(cause instanceof DiskFullException)) {
             log.warn(LOG, "{}: discarding the fetched data of snapshot {}", group, id, cause);
             if (store instanceof CheckpointStore) {

@@ -19,6 +19,7 @@ import dev.lockstep.raft.runtime.apply.CapturedState;
 import dev.lockstep.raft.runtime.apply.StateSnapshots;
 import dev.lockstep.raft.runtime.checkpoint.CapturedCheckpoint;
 import dev.lockstep.raft.runtime.checkpoint.CheckpointStore;
+import dev.lockstep.raft.runtime.files.CopySpace;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
@@ -106,7 +107,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
                                 applied,
                                 writeLoop,
                                 receiveLoop::execute,
-                                meta -> isWanted() && syncStore(meta));
+                                meta -> isWanted() && syncStore(meta.position()));
         this.memory = memory;
         this.writeLoop = writeLoop;
         this.receiveLoop = receiveLoop;
@@ -129,18 +130,13 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         if (helpers == null) {
             Executor receiving = receiveLoop::execute;
             DownloadAdmission download = new DownloadAdmission(memory, replica);
+            CopyFinding finding = new CopyFinding(replica, view);
             helpers =
                     new Helpers(
                             download,
                             new ChunkTransfer(
-                                    group,
-                                    replica,
-                                    log,
-                                    store,
-                                    applied,
-                                    receiving,
-                                    download,
-                                    this::checkDownload),
+                                    group, replica, log, store, applied, receiving, download,
+                                    finding),
                             new ChunkInflater(group, replica, log, memory, receiving, download),
                             new ChunkReader(
                                     group,
@@ -153,7 +149,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
                             new BackupSnapshots(
                                     group, replica, store, writeLoop, () -> lostIndex, this::lost),
                             new CopySpace(),
-                            new CopyFinding(replica, view),
+                            finding,
                             new SnapshotWaiters());
         }
         return helpers;
@@ -199,13 +195,13 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         }
     }
 
-    private boolean isCheckpoint(SnapshotId id) {
-        return store instanceof CheckpointStore checkpoints && checkpoints.has(id.position());
+    private boolean isCheckpoint(LogPosition position) {
+        return store instanceof CheckpointStore checkpoints && checkpoints.has(position);
     }
 
     /** Keeps a copy of a durable state, so that a peer's download can resume. */
     private boolean keepIfCopy(SnapshotId id) {
-        if (!applied.isDurable() || isCheckpoint(id)) {
+        if (!applied.isDurable() || isCheckpoint(id.position())) {
             return applied.isDurable();
         }
         try (InputStream in = store.open(group, id)) {
@@ -227,7 +223,9 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
                     replica.post(
                             () ->
                                     measured(
-                                            isCheckpoint(id) ? recovered.ofTheLog() : recovered,
+                                            isCheckpoint(id.position())
+                                                    ? recovered.ofTheLog()
+                                                    : recovered,
                                             id));
                 }
             }
@@ -456,7 +454,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         turn.working(() -> 0);
         memory.writes.charge(SnapshotMemory.FILE_BYTES);
         try {
-            if (isWanted() && (!refersToStore || syncStore(meta))) {
+            if (isWanted() && (!refersToStore || syncStore(meta.position()))) {
                 if (applied.isDurable()) {
                     measureStore(stateBytes, space);
                 }
@@ -497,14 +495,14 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     /**
      * Syncs the durable store. Never retried: a second sync may report success after losing data.
      */
-    private boolean syncStore(SnapshotMeta meta) {
+    private boolean syncStore(LogPosition position) {
         try {
             applied.syncDurableState();
             return true;
         } catch (Throwable e) {
             JvmErrors.rethrowOutOfMemory(e);
             log.error(LOG, "{}: the state machine failed to sync its store", group, e);
-            replica.post(() -> replica.fail(ApplyFaults.notSynced(group, meta.position(), e)));
+            replica.post(() -> replica.fail(ApplyFaults.notSynced(group, position, e)));
             return false;
         }
     }
@@ -665,19 +663,6 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         helpers().chunks.storeChunk(task);
     }
 
-    /** Checks that a download leaves a durable store its space. Runs on the receive loop. */
-    private void checkDownload(SnapshotId id) throws IOException {
-        if (applied.isDurable() && !applied.sharesFiles()) {
-            store.abandon(group);
-            try {
-                CopySpace.check(id.bytes(), 0, store.usableBytes());
-            } catch (DiskFullException e) {
-                replica.post(() -> helpers().finding.report(e));
-                throw e;
-            }
-        }
-    }
-
     @Override
     public void abandon(SnapshotTask.Abandon task) {
         filesChanged();
@@ -703,6 +688,10 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
      */
     private void delete(LogPosition position) {
         if (ended) {
+            return;
+        }
+        // A power loss can bring back a checkpoint's reference, which then relies on the store.
+        if (isCheckpoint(position) && !(isWanted() && syncStore(position) && isWanted())) {
             return;
         }
         try {

@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.Note;
@@ -26,6 +27,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -33,6 +35,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -49,7 +52,7 @@ class DurableCopyTest {
     private Node healthy;
     private Node lagging;
 
-    private final class Store implements DurableStateMachine {
+    private class Store implements DurableStateMachine {
         List<Note> notes = List.of();
         OptionalLong reported = OptionalLong.empty();
         int bytes;
@@ -113,7 +116,7 @@ class DurableCopyTest {
     }
 
     private final class Node {
-        final Store store = new Store();
+        Store store = new Store();
         final SimulatedDisk disk;
         final RaftHost host;
         RaftGroup group;
@@ -271,9 +274,30 @@ class DurableCopyTest {
         assertCaughtUpAfter(30);
     }
 
-    @Test
-    void downloadLeavesTheStoreItsSpace() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void downloadLeavesTheStoreItsSpace(boolean hasCheckpoints, @TempDir Path directory)
+            throws IOException {
+        class WithCheckpoints extends Store implements CheckpointStateMachine {
+            @Override
+            public Path checkpointDirectory() {
+                return directory;
+            }
+
+            @Override
+            public void checkpoint(Path target) {
+                throw new AssertionError("the leader sends a packed copy");
+            }
+
+            @Override
+            public void restoreCheckpoint(Path source) {
+                throw new AssertionError("the leader sends a packed copy");
+            }
+        }
         start(SHORT_LOG);
+        if (hasCheckpoints) {
+            lagging.store = new WithCheckpoints();
+        }
         leader.store.bytes = 7 << 20;
         lagging.setFree(8 << 20);
         miss(3, 1);

@@ -242,6 +242,29 @@ class FileTransferTest {
     }
 
     @Test
+    void storeIsSyncedBeforeASnapshotReliesOnIt() throws IOException {
+        begin(true, true, SMALL, 10_000);
+        world.join(groups[SENDER].backup()).close();
+        assertThat(stores[SENDER].isSynced).as("after a checkpoint").isTrue();
+
+        world.pass(Duration.ofSeconds(20));
+        int syncs = stores[SENDER].syncs;
+        write(1);
+        world.join(groups[SENDER].snapshot());
+        world.pass(Duration.ofSeconds(1));
+        assertThat(checkpoints(SENDER)).isEmpty();
+        assertThat(stores[SENDER].syncs)
+                .as("for the snapshot and the deletion")
+                .isEqualTo(syncs + 2);
+
+        miss(2);
+        assertCatchesUp();
+        assertThat(stores[RECEIVER].isSynced).isFalse();
+        world.pass(Duration.ofMinutes(3));
+        assertThat(stores[RECEIVER].isSynced).as("after its download expired").isTrue();
+    }
+
+    @Test
     void backupOfChangedFileFails() throws IOException {
         begin(true, true, SMALL, 10_000);
         try (Backup backup = world.join(groups[SENDER].backup())) {

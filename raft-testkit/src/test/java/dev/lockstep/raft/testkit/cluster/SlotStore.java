@@ -25,6 +25,8 @@ class SlotStore implements DurableStateMachine {
     static final int SLOTS = 8;
     final Path root;
     int copies;
+    int syncs;
+    boolean isSynced;
     boolean failsToRestore;
     private final Path live;
     private final int fileBytes;
@@ -93,10 +95,14 @@ class SlotStore implements DurableStateMachine {
     @Override
     public void commit(List<Note> changed) {
         notes = List.copyOf(changed);
+        isSynced = false;
     }
 
     @Override
-    public void sync() {}
+    public void sync() {
+        syncs++;
+        isSynced = true;
+    }
 
     @Override
     public void clear() throws IOException {

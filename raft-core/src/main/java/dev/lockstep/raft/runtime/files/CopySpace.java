@@ -1,4 +1,4 @@
-package dev.lockstep.raft.runtime.snapshot;
+package dev.lockstep.raft.runtime.files;
 
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.RaftOptions;
@@ -7,7 +7,7 @@ import dev.lockstep.raft.model.RaftOptions;
  * Keeps a copy of a durable state from taking the free space that its store needs. Unlike the log,
  * a store halts its replica when the disk is full. Thread-safe.
  */
-final class CopySpace {
+public final class CopySpace {
     /** Covers the log between routine snapshots, its next two segments and the store's own log. */
     private static final long WRITES_BYTES = 4L * RaftOptions.AUTO_SNAPSHOT_BYTES;
 
@@ -27,7 +27,8 @@ final class CopySpace {
      *
      * @param stateBytes the size that the state machine reports, or 0
      */
-    synchronized void checkBefore(long stateBytes, long usableBytes) throws DiskFullException {
+    public synchronized void checkBefore(long stateBytes, long usableBytes)
+            throws DiskFullException {
         if (refusals++ >= MAX_REFUSALS) {
             learnedBytes = 0;
         }
@@ -35,12 +36,13 @@ final class CopySpace {
         learnedBytes = 0;
     }
 
-    synchronized void forget() {
+    public synchronized void forget() {
         learnedBytes = 0;
     }
 
     /** Checks a copy in progress, whose size may be unknown or underestimated. */
-    synchronized void checkDuring(long writtenBytes, long usableBytes) throws DiskFullException {
+    public synchronized void checkDuring(long writtenBytes, long usableBytes)
+            throws DiskFullException {
         try {
             check(writtenBytes, writtenBytes, usableBytes);
         } catch (DiskFullException e) {
@@ -51,7 +53,7 @@ final class CopySpace {
     }
 
     /** Throws unless the rest of a copy leaves the store its reserve. */
-    static void check(long copyBytes, long writtenBytes, long usableBytes)
+    public static void check(long copyBytes, long writtenBytes, long usableBytes)
             throws DiskFullException {
         long reserve = Math.max(copyBytes / RESERVE_DIVISOR, Math.min(copyBytes, WRITES_BYTES));
         if (usableBytes - reserve < copyBytes - writtenBytes) {
