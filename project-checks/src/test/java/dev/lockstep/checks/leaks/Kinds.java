@@ -32,6 +32,9 @@ import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.node.Subscription;
 import dev.lockstep.raft.node.TypedSession;
+import dev.lockstep.raft.rocksdb.ReadView;
+import dev.lockstep.raft.rocksdb.RocksStateMachine;
+import dev.lockstep.raft.rocksdb.Transaction;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.MemoryBudget;
@@ -50,6 +53,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -440,6 +444,32 @@ final class Kinds {
                     }
                 },
                 RaftCluster.class);
+        heavy(
+                "RocksDB store",
+                (on, name) -> {
+                    try (Rows store = new Rows(on.directory.resolve("rocksdb-" + name))) {
+                        store.open();
+                        store.commit(List.of());
+                        store.snapshot().close();
+                    }
+                },
+                RocksStateMachine.class);
+    }
+
+    private static final class Rows extends RocksStateMachine<Payload, Payload, Payload> {
+        Rows(Path directory) {
+            super(RocksStateMachine.RAW, directory);
+        }
+
+        @Override
+        protected Payload apply(Payload command, Transaction transaction) {
+            return command;
+        }
+
+        @Override
+        protected Payload read(Payload query, ReadView view) {
+            return query;
+        }
     }
 
     private static void end(Subscription subscription) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.node.Backup;
 import dev.lockstep.raft.node.RaftGroup;
@@ -24,6 +25,7 @@ import java.io.InputStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -287,10 +289,22 @@ class OnlineBackupTest {
             group.propose(ONE).join();
             assertThat(group.snapshot().join()).isGreaterThan(backup.info().position().index());
         }
-        try (RaftHost host = host("old").start();
+        // A restart keeps the copy for some election timeouts, in case a peer's download resumes.
+        RaftOptions quick =
+                RaftOptions.defaults()
+                        .with()
+                        .electionTimeout(Duration.ofMillis(100))
+                        .heartbeatInterval(Duration.ofMillis(10))
+                        .build();
+        try (RaftHost host = host("old").options(quick).start();
                 backup) {
-            host.open("g", store).awaitReady().join();
-            await().until(() -> Files.notExists(snapshot));
+            RaftGroup group = host.open("g", store);
+            await().until(
+                            () -> {
+                                group.propose(ONE).join();
+                                group.snapshot().join();
+                                return Files.notExists(snapshot);
+                            });
             in.transferTo(out);
         }
         assertThat(
