@@ -269,7 +269,7 @@ public final class Follower extends RoleState {
             state.health.readiness.leaderCommitted(append.commit(), state.log.lastIndex());
             state.health.fullDiskLag.committed(append.commit());
             state.heardLeader(from, append.commit());
-            if (state.awaitsFirstSnapshot()) {
+            if (state.fetchesInsteadOfAppending(append.previous().index())) {
                 state.fetchFirstSnapshot(from, append.commit());
             } else {
                 appends.onAppendEntries(from, append);
@@ -288,6 +288,7 @@ public final class Follower extends RoleState {
             hear(from);
             state.health.fullDiskLag.committed(offer.position().index());
             if (!appends.onInstallSnapshot(from, offer)) {
+                state.onSnapshotOffered();
                 state.snapshotFetcher().onOffer(from, offer);
             }
         } else if (message instanceof InstallPosition offer) {

@@ -151,6 +151,22 @@ public final class RaftState {
         return (requiresSnapshot || joinsWithStore()) && log.base().index() == 0;
     }
 
+    /**
+     * Returns whether an append starts the download of the first snapshot. A joining replica
+     * rejects one that leaves a gap, as any follower does: a leader that has compacted its log then
+     * offers a snapshot, and chooses its source.
+     */
+    boolean fetchesInsteadOfAppending(long previousIndex) {
+        return awaitsFirstSnapshot() && (requiresSnapshot || previousIndex == 0);
+    }
+
+    /** Lets the leader's offers drive the download of a joining replica. */
+    void onSnapshotOffered() {
+        if (!requiresSnapshot) {
+            firstSnapshotIndex = 0;
+        }
+    }
+
     /** Its store, or those of the initial voters, may hold unreported data that no entry has. */
     private boolean joinsWithStore() {
         if (log.lastIndex() > 0 || env.durableState() == null) {

@@ -41,6 +41,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks when a durable state is copied, by which member, and what continues meanwhile. */
 class DurableCopyTest {
+    private static final List<NodeId> FOUNDERS =
+            List.of(NodeId.of("n1"), NodeId.of("n2"), NodeId.of("n3"));
     private static final RaftOptions SHORT_LOG =
             RaftOptions.defaults().with().keptLogBytes(0).build();
     private static final RaftOptions FROM_FOLLOWERS =
@@ -130,7 +132,11 @@ class DurableCopyTest {
                     RaftHost.builder()
                             .cluster("test")
                             .node(name)
-                            .peers("n1=simulated:1", "n2=simulated:2", "n3=simulated:3")
+                            .peers(
+                                    "n1=simulated:1",
+                                    "n2=simulated:2",
+                                    "n3=simulated:3",
+                                    "n4=simulated:4")
                             .storage(
                                     FileStorage.on(mount(), time.random().fork(name))
                                             .withSegmentBytes(1 << 20))
@@ -140,7 +146,7 @@ class DurableCopyTest {
                             .clock(clock)
                             .seed(name.hashCode())
                             .start();
-            group = host.open("g", store);
+            group = name.equals("n4") ? host.join("g", store) : host.open("g", FOUNDERS, store);
         }
 
         void setFree(long bytes) {
@@ -193,7 +199,7 @@ class DurableCopyTest {
             await(leader.group.propose(Payload.wrap(new byte[bytes])));
         }
         await(leader.group.snapshot());
-        lagging.group = lagging.host.open("g", lagging.store);
+        lagging.group = lagging.host.open("g", FOUNDERS, lagging.store);
     }
 
     private void assertCaughtUpAfter(int seconds) {
@@ -221,6 +227,29 @@ class DurableCopyTest {
         assertThat(leader.reportsFailedCopy()).isTrue();
         pass(16 * 60_000);
         assertThat(leader.reportsFailedCopy()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void nodeJoinsAlthoughTheLeaderCannotCopy(boolean compacted) throws IOException {
+        start(SHORT_LOG);
+        leader.store.unreadable = true;
+        await(leader.group.propose(Payload.EMPTY));
+        if (compacted) {
+            await(leader.group.snapshot());
+        }
+        lagging = new Node("n4", SHORT_LOG);
+        assertCaughtUpAfter(15);
+    }
+
+    @Test
+    void followerCopiesForAJoiningNode() throws IOException {
+        start(FROM_FOLLOWERS);
+        await(leader.group.propose(Payload.EMPTY));
+        await(leader.group.snapshot());
+        lagging = new Node("n4", FROM_FOLLOWERS);
+        assertCaughtUpAfter(15);
+        assertThat(leader.store.copies).isZero();
     }
 
     @Test
