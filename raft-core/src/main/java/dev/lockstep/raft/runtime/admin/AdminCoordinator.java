@@ -105,8 +105,9 @@ public final class AdminCoordinator {
     }
 
     /** Starts a leadership transfer, and completes the waiter by {@code untilNanos}. */
-    public void transfer(@Nullable NodeId target, long untilNanos, Waiter<NodeId> waiter) {
-        long id = requests().transfers.add(waiter);
+    public void transfer(
+            @Nullable NodeId target, boolean leads, long untilNanos, Waiter<NodeId> waiter) {
+        long id = requests().transfers.add(waiter, leads);
         replica.step(new Event.Transfer(id, target));
         // A leader that steps down learns the outcome only when a successor is elected, which may
         // never happen.

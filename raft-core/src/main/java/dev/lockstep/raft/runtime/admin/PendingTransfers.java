@@ -10,11 +10,15 @@ import java.util.TreeMap;
 
 /** Tracks pending leadership transfers. Confined to the core loop. */
 final class PendingTransfers {
-    private final Map<Long, Waiter<NodeId>> waiting = new TreeMap<>();
+    private final TreeMap<Long, Waiter<NodeId>> waiting = new TreeMap<>();
     private long lastId;
 
-    long add(Waiter<NodeId> waiter) {
+    /** The latest transfer that a leader took. The core refuses the later ones. */
+    private long lastStartedId;
+
+    long add(Waiter<NodeId> waiter, boolean leads) {
         lastId++;
+        lastStartedId = leads ? lastId : lastStartedId;
         waiting.put(lastId, waiter);
         return lastId;
     }
@@ -43,9 +47,11 @@ final class PendingTransfers {
         }
     }
 
-    /** Completes all transfers with the new leader. */
+    /**
+     * Completes the started transfers. A follower can learn of a leader just before its refusal.
+     */
     void succeeded(NodeId leader) {
-        takeAll().forEach(waiter -> waiter.succeed(leader));
+        takeStarted().forEach(waiter -> waiter.succeed(leader));
     }
 
     /**
@@ -57,9 +63,10 @@ final class PendingTransfers {
         }
     }
 
-    private List<Waiter<NodeId>> takeAll() {
-        List<Waiter<NodeId>> all = new ArrayList<>(waiting.values());
-        waiting.clear();
+    private List<Waiter<NodeId>> takeStarted() {
+        Map<Long, Waiter<NodeId>> started = waiting.headMap(lastStartedId, true);
+        List<Waiter<NodeId>> all = new ArrayList<>(started.values());
+        started.clear();
         return all;
     }
 }

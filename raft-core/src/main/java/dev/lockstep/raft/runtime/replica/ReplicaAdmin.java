@@ -107,7 +107,7 @@ public final class ReplicaAdmin implements AdminCoordinator.Owner {
     public void transfer(@Nullable NodeId target, long untilNanos, Waiter<NodeId> waiter) {
         Fault fault = announced.fault();
         if (fault == null) {
-            coordinator.transfer(target, untilNanos, waiter);
+            coordinator.transfer(target, core.role() == Role.LEADER, untilNanos, waiter);
         } else {
             waiter.fail(RefusalCauses.halted(fault));
         }
