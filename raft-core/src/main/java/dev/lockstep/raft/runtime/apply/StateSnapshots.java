@@ -17,6 +17,7 @@ import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.IOException;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +34,7 @@ public final class StateSnapshots {
     private final EventFeed events;
     private final Clock clock;
     private final Applier applier;
+    private final ReentrantLock syncing = new ReentrantLock();
     private boolean syncFailed;
 
     StateSnapshots(
@@ -203,18 +205,24 @@ public final class StateSnapshots {
      * Syncs a durable state machine on the calling thread, covering at least all batches applied so
      * far. A failure stops the applier, and the caller reports it.
      */
-    public synchronized void syncDurableState() throws IOException {
-        if (syncFailed) { // a checkpoint and a snapshot by reference sync from different threads
-            throw new IOException("an earlier sync of the store has failed");
-        }
-        if (durable != null) {
-            try {
-                durable.sync();
-            } catch (Throwable e) {
-                syncFailed = true;
-                applier.stop();
-                throw e;
+    public void syncDurableState() throws IOException {
+        syncing.lock();
+        try {
+            if (syncFailed) { // a checkpoint and a snapshot by reference sync from different
+                // threads
+                throw new IOException("an earlier sync of the store has failed");
             }
+            if (durable != null) {
+                try {
+                    durable.sync();
+                } catch (Throwable e) {
+                    syncFailed = true;
+                    applier.stop();
+                    throw e;
+                }
+            }
+        } finally {
+            syncing.unlock();
         }
     }
 

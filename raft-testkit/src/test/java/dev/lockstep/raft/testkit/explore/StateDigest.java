@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
@@ -98,6 +99,8 @@ final class StateDigest {
             return mix(4, text(constant.name()));
         } else if (value instanceof String text) {
             return text(text);
+        } else if (value instanceof OptionalLong optional) {
+            return text(optional.toString());
         } else if (value instanceof UUID uuid) {
             return mix(uuid.getMostSignificantBits(), uuid.getLeastSignificantBits());
         } else if (value instanceof Payload payload) {
