@@ -36,7 +36,7 @@ final class Store {
         this.memory = memory;
     }
 
-    /** Opens the files anew, which also clears an error that made RocksDB refuse writes. */
+    /** Reopens the files, which also clears an error that made RocksDB refuse writes. */
     synchronized List<Note> open() throws IOException {
         if (closed) {
             throw unavailable();

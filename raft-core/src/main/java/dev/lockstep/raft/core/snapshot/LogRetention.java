@@ -48,7 +48,7 @@ final class LogRetention {
     private boolean isSizeReported;
     private long usableBytes = Long.MAX_VALUE;
 
-    /** Whether a follower has been referred to another member since nobody last lagged. */
+    /** Whether a follower has been referred to another member since all were caught up. */
     private boolean delegated;
 
     /** One attempt of a follower to catch up. */
