@@ -24,10 +24,12 @@ import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +41,7 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -60,8 +63,13 @@ class ClusterCommandsTest {
     private static final String RESTORE = "storage restore --yes --cluster new --node m1 --into";
     @TempDir Path directory;
 
+    private final List<Socket> portHolders = new ArrayList<>();
+
     @AfterEach
     void stopAll() throws IOException {
+        for (Socket holder : portHolders) {
+            holder.close();
+        }
         for (String node : List.copyOf(hosts.keySet())) {
             stop(node);
         }
@@ -313,9 +321,15 @@ class ClusterCommandsTest {
         run("status --wait").prints("healthy");
     }
 
+    /** Only Linux lets a host listen on a port that another socket holds across its restarts. */
     private void reserve(String node) throws IOException {
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            peers.putIfAbsent(node, node + "=127.0.0.1:" + free.getLocalPort());
+        Socket holder = new Socket();
+        portHolders.add(holder);
+        holder.setReuseAddress(true);
+        holder.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        peers.putIfAbsent(node, node + "=127.0.0.1:" + holder.getLocalPort());
+        if (!OS.LINUX.isCurrentOs()) {
+            holder.close();
         }
     }
 
