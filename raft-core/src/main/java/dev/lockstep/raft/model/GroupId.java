@@ -1,5 +1,7 @@
 package dev.lockstep.raft.model;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The name of a Raft group: one replicated log and its state machine. Network frames and log
  * records carry the fixed-size {@link #key} instead of the name.
@@ -41,6 +43,17 @@ public record GroupId(String name) implements Comparable<GroupId> {
     @Override
     public int compareTo(GroupId other) {
         return name.compareTo(other.name);
+    }
+
+    // Every write uses this record, and its generated methods are costly for the JIT compiler.
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return this == other || (other instanceof GroupId that && name.equals(that.name));
+    }
+
+    @Override
+    public int hashCode() {
+        return name.hashCode();
     }
 
     @Override

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.model;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The term and index of a log entry. Positions are ordered by term and then by index, as in the
  * up-to-date check of elections (§3.6.1).
@@ -26,6 +28,17 @@ public record LogPosition(long term, long index) implements Comparable<LogPositi
     public int compareTo(LogPosition other) {
         int byTerm = Long.compare(term, other.term);
         return byTerm != 0 ? byTerm : Long.compare(index, other.index);
+    }
+
+    // Every write uses this record, and its generated methods are costly for the JIT compiler.
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof LogPosition that && term == that.term && index == that.index;
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * Long.hashCode(term) + Long.hashCode(index);
     }
 
     @Override

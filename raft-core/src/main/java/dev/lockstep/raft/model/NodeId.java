@@ -40,6 +40,17 @@ public record NodeId(String value) implements Comparable<NodeId> {
         return value.compareTo(other.value);
     }
 
+    // Every write uses this record, and its generated methods are costly for the JIT compiler.
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return this == other || (other instanceof NodeId that && value.equals(that.value));
+    }
+
+    @Override
+    public int hashCode() {
+        return value.hashCode();
+    }
+
     @Override
     public String toString() {
         return value;

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.model;
 
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -63,6 +64,20 @@ public record ReplicaId(NodeId node, UUID incarnation) implements Comparable<Rep
     public int compareTo(ReplicaId other) {
         int byNode = node.compareTo(other.node);
         return byNode != 0 ? byNode : incarnation.compareTo(other.incarnation);
+    }
+
+    // Every write uses this record, and its generated methods are costly for the JIT compiler.
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return this == other
+                || (other instanceof ReplicaId that
+                        && Objects.equals(incarnation, that.incarnation)
+                        && Objects.equals(node, that.node));
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * Objects.hashCode(node) + Objects.hashCode(incarnation);
     }
 
     @Override

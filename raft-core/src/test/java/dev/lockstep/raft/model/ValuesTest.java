@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
@@ -19,6 +20,33 @@ import org.junit.jupiter.api.Test;
 class ValuesTest {
     private static ReplicaId replica(String node, long incarnation) {
         return new ReplicaId(NodeId.of(node), new UUID(0, incarnation));
+    }
+
+    @Test
+    void idsAndPositionsAreEqualOnlyIfAllComponentsAre() {
+        Supplier<List<Object>> distinct =
+                () ->
+                        List.of(
+                                new NodeId("a"),
+                                new NodeId("b"),
+                                new GroupId("a"),
+                                new GroupId("b"),
+                                replica("a", 1),
+                                replica("a", 2),
+                                replica("b", 1),
+                                new LogPosition(1, 1),
+                                new LogPosition(1, 2),
+                                new LogPosition(2, 1));
+        List<Object> values = distinct.get();
+        List<Object> copies = distinct.get();
+        for (int i = 0; i < values.size(); i++) {
+            assertThat(values.get(i)).hasSameHashCodeAs(copies.get(i));
+            for (int j = 0; j < copies.size(); j++) {
+                assertThat(values.get(i).equals(copies.get(j)))
+                        .as("%s equals %s", values.get(i), copies.get(j))
+                        .isEqualTo(i == j);
+            }
+        }
     }
 
     // ---- names ----
