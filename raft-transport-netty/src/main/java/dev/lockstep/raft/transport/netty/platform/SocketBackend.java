@@ -26,6 +26,7 @@ public final class SocketBackend {
     }
 
     public static EventLoopGroup newLoop(ThreadFactory threads, Consumer<Throwable> onFailure) {
+        BufferInitializer.run();
         return newLoop(threads, EPOLL, onFailure);
     }
 
