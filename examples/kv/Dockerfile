@@ -1,12 +1,11 @@
 # Build the jars first: mvn -q -Dquick -DskipTests -pl examples/kv -am package
 # BASE is any image with Java 17 or later, bash and coreutils.
-ARG BASE=eclipse-temurin:17-jre
+ARG BASE=eclipse-temurin:25-jre
 FROM ${BASE}
 
 # A new volume takes its owner from this directory.
 RUN ["install", "-d", "-o", "10001", "-g", "10001", "/data"]
 VOLUME /data
-USER 10001:10001
 
 ENV LOCKSTEP_DATA=/data \
     LOCKSTEP_BIND=0.0.0.0 \
@@ -18,8 +17,12 @@ EXPOSE 6379 7100 8080
 # Asks /ready with bash, since the base image may have no HTTP client.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=60s \
     CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/$LOCKSTEP_HTTP_PORT && printf 'GET /ready HTTP/1.0\\r\\n\\r\\n' >&3 && read -r _ code _ <&3 && cat <&3 && [ $code = 200 ]"]
-ENTRYPOINT ["java", "-cp", "/opt/kv/*:/opt/kv/lib/*", "dev.lockstep.examples.kv.Server"]
+ENTRYPOINT ["java", "-cp", "/opt/kv/*:/opt/kv/lib/*", "@/opt/kv/jvm.options", "dev.lockstep.examples.kv.Server"]
 
 # The group can read the jars even if they were built under a umask of 027.
 COPY --chown=0:10001 target/lib/ /opt/kv/lib/
 COPY --chown=0:10001 target/example-kv-*.jar /opt/kv/
+
+# Writes jvm.options. On Java 25 or later, it selects an AOT cache that this step trains.
+RUN ["java", "-cp", "/opt/kv/*:/opt/kv/lib/*", "dev.lockstep.examples.kv.demo.AotCache", "/opt/kv"]
+USER 10001:10001

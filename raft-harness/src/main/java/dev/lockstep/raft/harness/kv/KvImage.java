@@ -62,7 +62,8 @@ public final class KvImage {
         ImageFromDockerfile image =
                 new ImageFromDockerfile()
                         .withBuildArg("BASE", base)
-                        .withFileFromPath("Dockerfile", module.resolve("Dockerfile"))
+                        .withFileFromString(
+                                "Dockerfile", withoutAotCache(module.resolve("Dockerfile")))
                         .withFileFromTransferable(
                                 "target/example-kv-classes.jar",
                                 Transferable.of(jarOfDirectories(classPath)));
@@ -82,6 +83,13 @@ public final class KvImage {
             throw new IOException(
                     "cannot build " + module.resolve("Dockerfile") + ": " + e.getMessage(), e);
         }
+    }
+
+    /** Training is slow, and the jars of earlier releases lack the program for it. */
+    private static String withoutAotCache(Path dockerfile) throws IOException {
+        return Files.readString(dockerfile)
+                .replaceAll("(?m)^RUN .*AotCache.*$", "")
+                .replace("\"@/opt/kv/jvm.options\", ", "");
     }
 
     private static byte[] jarOfDirectories(List<Path> classPath) throws IOException {

@@ -125,7 +125,7 @@ public final class Demo implements Callable<Integer> {
         System.err.println(line);
     }
 
-    private static void delete(Path directory) {
+    static void delete(Path directory) {
         try (Stream<Path> all = Files.walk(directory)) {
             all.sorted(Comparator.reverseOrder()).forEach(Demo::deleteOne);
         } catch (IOException | UncheckedIOException e) {
