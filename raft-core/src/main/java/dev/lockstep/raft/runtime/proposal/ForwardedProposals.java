@@ -4,7 +4,6 @@ import dev.lockstep.raft.model.ReplicaId;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
@@ -21,8 +20,7 @@ final class ForwardedProposals {
 
     private final long timeoutNanos;
 
-    /** The attempts that await a reply, by ID. */
-    private Map<Long, Attempt> awaited = new LinkedHashMap<>();
+    private AwaitedReplies<Attempt> awaited = new AwaitedReplies<>();
 
     /** Retried proposals, by the IDs of their earlier attempts. Null if there are none. */
     private @Nullable Map<Long, Proposal> earlier;
@@ -43,8 +41,7 @@ final class ForwardedProposals {
     private long replyDeadlineNanos = Long.MAX_VALUE;
 
     /** One attempt to forward a proposal. */
-    static final class Attempt {
-        final long id;
+    static final class Attempt extends AwaitedReplies.Request<Attempt> {
         final ReplicaId leader;
         final Proposal proposal;
 
@@ -55,7 +52,7 @@ final class ForwardedProposals {
         long unqueuedNanos = Long.MAX_VALUE;
 
         Attempt(ReplicaId leader, long term, Proposal proposal) {
-            this.id = proposal.id;
+            super(proposal.id);
             this.leader = leader;
             this.term = term;
             this.proposal = proposal;
@@ -79,7 +76,7 @@ final class ForwardedProposals {
 
     void add(ReplicaId leader, Proposal proposal, long nowNanos) {
         Attempt sent = new Attempt(leader, term, proposal);
-        awaited.put(sent.id, sent);
+        awaited.add(sent);
         if (proposal.isRetryable()) {
             int doublings = Math.min(proposal.earlierIds().size(), MAX_DOUBLINGS);
             sent.unqueuedNanos = nowNanos + (timeoutNanos << doublings);
@@ -103,15 +100,12 @@ final class ForwardedProposals {
             return null;
         }
         awaited.remove(id);
-        if (awaited.isEmpty()) {
-            awaited = new LinkedHashMap<>(); // frees the table of a burst
-        }
         return sent.proposal;
     }
 
     /** Stops waiting for the reply to the latest attempt. Returns false if none was awaited. */
     boolean withdraw(Proposal proposal) {
-        return awaited.remove(proposal.id) != null;
+        return awaited.remove(proposal.id);
     }
 
     /** Brings the reply deadline of the latest attempt forward, if a reply is awaited. */
@@ -132,7 +126,7 @@ final class ForwardedProposals {
     }
 
     boolean awaits(long id) {
-        return awaited.containsKey(id);
+        return awaited.get(id) != null;
     }
 
     int size() {
@@ -140,7 +134,7 @@ final class ForwardedProposals {
     }
 
     boolean isEmpty() {
-        return awaited.isEmpty();
+        return awaited.size() == 0;
     }
 
     /** Returns whether an attempt that awaits a reply satisfies the predicate. */
@@ -253,7 +247,7 @@ final class ForwardedProposals {
     }
 
     void clear() {
-        awaited.clear();
+        awaited = new AwaitedReplies<>();
         earlier = null;
         deadlines = null;
         unqueuedNanos = Long.MAX_VALUE;
