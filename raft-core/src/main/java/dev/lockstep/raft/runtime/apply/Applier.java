@@ -418,7 +418,10 @@ public final class Applier {
     }
 
     private void publishSessions() {
-        hasSessions = state.sessions() > 0;
+        boolean hasAny = state.sessions() > 0;
+        if (hasSessions != hasAny) {
+            hasSessions = hasAny;
+        }
         if (sessionMemory != null) {
             sessionMemory.update(state.sessionBytes(), state.sessionQuotaBytes());
             if (durable != null && durable.takeSnapshotDue(sessionMemory.noteIntervalBytes())) {

@@ -101,7 +101,19 @@ public final class GroupCommitWriter {
             int seenRefusals,
             long queuedNanos,
             long number,
-            PersistToken token) {
+            PersistToken token,
+            long bytes) {
+        /** Weighs the entries now, while they are in the CPU's cache. */
+        public Job(
+                ReplicaWrite write,
+                Lane lane,
+                int seenRefusals,
+                long queuedNanos,
+                long number,
+                PersistToken token) {
+            this(write, lane, seenRefusals, queuedNanos, number, token, weightOf(write.entries()));
+        }
+
         /** Returns the remainder of a job that the store accepted only in part. */
         Job without(WrittenLog taken) {
             boolean isCut = write.truncateFrom() > taken.lastIndex();
@@ -401,7 +413,7 @@ public final class GroupCommitWriter {
                 try {
                     store.append(job.write());
                     unsynced.add(job);
-                    bytes += bytes(job);
+                    bytes += job.bytes();
                 } catch (DiskFullException e) {
                     WrittenLog taken = store.written(job.write().group());
                     if (job.write().entries().isEmpty() && job.write().copies().isEmpty()) {
@@ -431,8 +443,7 @@ public final class GroupCommitWriter {
         }
     }
 
-    private static long bytes(Job job) {
-        List<Entry> entries = job.write().entries();
+    private static long weightOf(List<Entry> entries) {
         long bytes = 0;
         for (int i = 0; i < entries.size(); i++) {
             bytes += entries.get(i).weightBytes();
@@ -446,7 +457,7 @@ public final class GroupCommitWriter {
         }
         long bytes = 0;
         for (Job job : unsynced.subList(0, syncing)) {
-            bytes += bytes(job);
+            bytes += job.bytes();
         }
         long waited = Math.max(0, startNanos - unsynced.get(0).queuedNanos());
         metrics.logWritten(waited, endNanos - startNanos, syncing, bytes);

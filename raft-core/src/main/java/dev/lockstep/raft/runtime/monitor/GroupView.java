@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,15 @@ import org.jspecify.annotations.Nullable;
  * thread writes the applied index.
  */
 public final class GroupView {
+    private static final AtomicLongFieldUpdater<GroupView> LAST_INDEX =
+            AtomicLongFieldUpdater.newUpdater(GroupView.class, "lastIndex");
+    private static final AtomicLongFieldUpdater<GroupView> COMMIT_INDEX =
+            AtomicLongFieldUpdater.newUpdater(GroupView.class, "commitIndex");
+    private static final AtomicLongFieldUpdater<GroupView> UNCOMMITTED_BYTES =
+            AtomicLongFieldUpdater.newUpdater(GroupView.class, "uncommittedBytes");
+    private static final AtomicLongFieldUpdater<GroupView> UNAPPLIED_BYTES =
+            AtomicLongFieldUpdater.newUpdater(GroupView.class, "unappliedBytes");
+
     private volatile Supplier<QuotaUse> sessionUse = () -> QuotaUse.NONE;
     private volatile RoleView roleView = new RoleView(Role.FOUNDING, 0, null, null);
     private volatile @Nullable Configuration configuration;
@@ -198,8 +208,9 @@ public final class GroupView {
     }
 
     /**
-     * Copies the core's state after a turn. Writes only changed values, because a volatile write
-     * costs much more than a read.
+     * Copies the core's state after a turn. A volatile write waits for all of the turn's stores, so
+     * the values that change with every command get release stores, and the others are written only
+     * if they changed.
      */
     public void update(RaftCore core, int unfinished) {
         if (history == null) {
@@ -214,14 +225,8 @@ public final class GroupView {
         if (mayAwaitVoters) {
             hasUnopenedVoters = core.hasUnopenedVoters();
         }
-        long last = core.lastIndex();
-        if (lastIndex != last) {
-            lastIndex = last;
-        }
-        long commit = core.commitIndex();
-        if (commitIndex != commit) {
-            commitIndex = commit;
-        }
+        LAST_INDEX.lazySet(this, core.lastIndex());
+        COMMIT_INDEX.lazySet(this, core.commitIndex());
         if (core.self().isWitness()) {
             appliedIndex = core.appliedIndex(); // a witness bypasses the applier
         }
@@ -229,14 +234,8 @@ public final class GroupView {
     }
 
     private void updateBacklog(RaftCore core, int unfinished) {
-        long uncommitted = core.uncommittedBytes();
-        if (uncommittedBytes != uncommitted) {
-            uncommittedBytes = uncommitted;
-        }
-        long unapplied = core.unappliedBytes();
-        if (unappliedBytes != unapplied) {
-            unappliedBytes = unapplied;
-        }
+        UNCOMMITTED_BYTES.lazySet(this, core.uncommittedBytes());
+        UNAPPLIED_BYTES.lazySet(this, core.unappliedBytes());
         if (pendingProposals != unfinished) {
             pendingProposals = unfinished;
         }

@@ -11,9 +11,9 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.RaftMetrics;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Measures a leader's replication latency outside the core, sampling one append per follower and
@@ -24,14 +24,25 @@ public final class ReplicaMeter {
     private final Clock clock;
     private final RaftMetrics metrics;
 
-    /** The sampled unacknowledged append for each follower. */
-    private final Map<NodeId, Sample> sent = new TreeMap<>();
+    /** One sample for each follower, reused so that an append allocates nothing. */
+    private List<AppendSample> samples = List.of();
 
     private long seenIndex;
     private long admittedIndex;
     private long admittedNanos;
 
-    private record Sample(ReplicaId to, long index, long nanos) {}
+    private static final class AppendSample {
+        final ReplicaId to;
+
+        /** The last index of the unacknowledged append, or 0 if there is none. */
+        long index;
+
+        long nanos;
+
+        AppendSample(ReplicaId to) {
+            this.to = to;
+        }
+    }
 
     public ReplicaMeter(GroupId group, Clock clock, RaftMetrics metrics) {
         this.group = group;
@@ -42,9 +53,13 @@ public final class ReplicaMeter {
     public void sent(ReplicaId to, Message message) {
         if (message instanceof AppendEntries append && !append.entries().isEmpty()) {
             List<Entry> entries = append.entries();
-            if (!sent.containsKey(to.node())) {
-                long last = entries.get(entries.size() - 1).index();
-                sent.put(to.node(), new Sample(to, last, clock.nanoTime()));
+            AppendSample sample = sampleOf(to);
+            if (sample == null) {
+                sample = addSample(to);
+            }
+            if (sample.index == 0) {
+                sample.index = entries.get(entries.size() - 1).index();
+                sample.nanos = clock.nanoTime();
             }
             long bytes = 0;
             for (int i = 0; i < entries.size(); i++) {
@@ -60,17 +75,36 @@ public final class ReplicaMeter {
 
     public void received(ReplicaId from, Message message) {
         if (message instanceof AppendAccepted accepted) {
-            Sample sample = sent.get(from.node());
-            if (sample != null && sample.to().equals(from) && sample.index() <= accepted.match()) {
-                sent.remove(from.node());
-                metrics.acknowledged(group, from.node(), clock.nanoTime() - sample.nanos());
+            AppendSample sample = sampleOf(from);
+            if (sample != null && sample.index != 0 && sample.index <= accepted.match()) {
+                sample.index = 0;
+                metrics.acknowledged(group, from.node(), clock.nanoTime() - sample.nanos);
             }
         }
     }
 
     /** Drops the peer's sample, which would otherwise measure the outage. */
     public void disconnected(NodeId peer) {
-        sent.remove(peer);
+        samples = samples.stream().filter(each -> !each.to.node().equals(peer)).toList();
+    }
+
+    private @Nullable AppendSample sampleOf(ReplicaId follower) {
+        for (int i = 0; i < samples.size(); i++) {
+            if (samples.get(i).to.equals(follower)) {
+                return samples.get(i);
+            }
+        }
+        return null;
+    }
+
+    /** Replaces any sample for an earlier replica on the same node. */
+    private AppendSample addSample(ReplicaId follower) {
+        disconnected(follower.node());
+        AppendSample added = new AppendSample(follower);
+        List<AppendSample> all = new ArrayList<>(samples);
+        all.add(added);
+        samples = List.copyOf(all);
+        return added;
     }
 
     /**
@@ -93,7 +127,7 @@ public final class ReplicaMeter {
 
     /** Drops all samples, which are valid only within one leadership. */
     public void roleChanged() {
-        sent.clear();
+        samples = List.of();
         admittedIndex = 0;
     }
 }

@@ -1,8 +1,11 @@
 package dev.lockstep.raft.runtime.turn;
 
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.runtime.monitor.ReplicaMeter;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -20,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * are found by reflection, so that no other class, and above all no core, knows of this.
  *
  * <p>The list may be out of date, so no class that is replaced while it holds entries or results
- * may be named here: they would stay reachable outside the memory budget.
+ * may be named here: they would stay reachable outside the memory budget. For the same reason a
+ * collection is listed only if its field is final, or its elements are of a named class.
  */
 public final class WorkingSet {
     /** The passes of {@link #prefetch}. Each reads what the one before has made reachable. */
@@ -43,7 +47,7 @@ public final class WorkingSet {
                     Compaction PersistBuilder SnapshotCatalog SnapshotTaker SnapshotInterval
                     LogRetention MembershipNotifier HistoryGuard Follower ElectionTimer
                     AppendHandler NonMemberAnnouncer ElectionBackoff Founding At Membership
-                    Housekeeping StatusPublisher ReplicaId UUID
+                    Housekeeping StatusPublisher ReplicaId UUID LeaderSilence LeasePromise
                     """);
 
     /** The further classes of a leader's turn. */
@@ -55,7 +59,7 @@ public final class WorkingSet {
                     ProposalGate ProposalAppender ProposalMemory ProposalValidator ProposalQueue
                     ProposalList ProposalOrder ProposalStream Forwarder ForwardedProposals
                     HeldForwards AppendedStreams Position ApplyWindow ApplyLoad CostEstimate ResultSize
-                    AdmissionControl DrainRate PendingBytes DeferralTimer
+                    AdmissionControl DrainRate PendingBytes DeferralTimer AppendSample
                     """);
 
     private static final int REFERENCES_PER_CACHE_LINE = 16;
@@ -100,15 +104,28 @@ public final class WorkingSet {
         found.add(object);
         for (Field field : FIELDS.get(object.getClass())) {
             Object value = valueOf(field, object);
-            // Only the core's lists are sure to be confined to this thread.
-            if (value instanceof List<?> list && object.getClass().getName().contains(".core.")) {
-                list.forEach(element -> collect(element, seen, found));
+            // Only these collections are sure to be confined to this thread.
+            boolean isConfined =
+                    object.getClass().getName().contains(".core.")
+                            || object instanceof ReplicaMeter
+                            || object instanceof Membership;
+            if (isConfined && value instanceof Collection<?> all) {
+                boolean holdsNamed = all.stream().limit(1).anyMatch(this::isNamed);
+                if ((holdsNamed || Modifier.isFinal(field.getModifiers())) && seen.add(all)) {
+                    found.add(all);
+                }
+                if (holdsNamed) {
+                    all.forEach(element -> collect(element, seen, found));
+                }
             }
             collect(value, seen, found);
         }
     }
 
-    private boolean isNamed(Object object) {
+    private boolean isNamed(@Nullable Object object) {
+        if (object == null) {
+            return false;
+        }
         if (object instanceof long[] array) {
             return array.length <= REFERENCES_PER_CACHE_LINE; // a large one may be replaced soon
         }
