@@ -27,7 +27,11 @@ import org.jspecify.annotations.Nullable;
 /** Writes and reads whole JSON documents of one type. This class is thread-safe. */
 final class JsonFormat<T> implements Codec<T>, DescribedFormat {
     /** Requests nest less deeply than the state, so that a snapshot can hold any of them. */
-    private static final JsonFactory REQUESTS = factory(100, 1000);
+    static final int MAX_REQUEST_DEPTH = 100;
+
+    static final int MAX_REQUEST_DIGITS = 1000;
+
+    private static final JsonFactory REQUESTS = factory(MAX_REQUEST_DEPTH, MAX_REQUEST_DIGITS);
 
     private static final JsonFactory OTHERS = factory(1000, Integer.MAX_VALUE);
 
@@ -116,6 +120,10 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
 
     @Override
     public Payload encode(T value) {
+        Payload plain = purpose == Purpose.STATE ? null : PlainWriter.write(shape, value, purpose);
+        if (plain != null) {
+            return plain;
+        }
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try {
             write(value, bytes);
@@ -126,7 +134,12 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
     }
 
     @Override
+    @SuppressWarnings("unchecked") // the shape is that of T
     public T decode(Payload payload) {
+        Object plain = purpose == Purpose.STATE ? null : PlainReader.read(shape, payload);
+        if (plain != null) {
+            return (T) plain;
+        }
         try {
             return read(new ByteArrayInputStream(payload.toByteArray()));
         } catch (IOException e) {

@@ -34,7 +34,12 @@ final class RecordShape extends Shape {
     private volatile boolean warnedOfLostOrder;
     private volatile boolean warnedOfChangedValue;
 
-    record Component(String name, Field field, Shape shape, boolean nullable) {
+    record Component(String name, Field field, Shape shape, boolean nullable, int position) {
+        /** Returns whether the value is left out of the record's object. */
+        boolean omits(@Nullable Object value, Purpose purpose) {
+            return nullable ? value == null : value != null && shape.isEmpty(value, purpose);
+        }
+
         // An accessor may be overridden to return something other than the stored value.
         @Nullable Object of(Object record) {
             if (record instanceof StandIns.OfRecord standIn) {
@@ -82,7 +87,8 @@ final class RecordShape extends Shape {
                             positions.add(field, declared.size()),
                             field,
                             shapes.ofComponent(component.getGenericType(), place),
-                            isNullable(field)));
+                            isNullable(field),
+                            declared.size()));
         }
         if (!constructor.trySetAccessible()) {
             throw notOpen();
@@ -107,6 +113,11 @@ final class RecordShape extends Shape {
     /** Returns the components in the order of the constructor's parameters. */
     List<Component> components() {
         return declared;
+    }
+
+    /** Returns the components in the order in which they are written. */
+    List<Component> storedOrder() {
+        return sorted;
     }
 
     private IllegalArgumentException notOpen() {
@@ -136,11 +147,7 @@ final class RecordShape extends Shape {
         out.writeStartObject();
         for (Component component : sorted) {
             Object value = component.of(record);
-            boolean empty =
-                    component.nullable()
-                            ? value == null
-                            : value != null && component.shape().isEmpty(value, purpose);
-            if (!empty) {
+            if (!component.omits(value, purpose)) {
                 out.writeFieldName(component.name());
                 component.shape().write(value, out, purpose);
             }

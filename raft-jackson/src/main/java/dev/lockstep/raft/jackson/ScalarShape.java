@@ -36,7 +36,7 @@ final class ScalarShape<T> extends Shape {
 
     private static final Map<Class<?>, Shape> BUILT_IN = new HashMap<>();
 
-    private enum Syntax {
+    enum Syntax {
         STRING,
         /** A string that may not parse to an equal value, which is checked when it is written. */
         CHECKED_STRING,
@@ -219,6 +219,10 @@ final class ScalarShape<T> extends Shape {
         return constants;
     }
 
+    Syntax syntax() {
+        return syntax;
+    }
+
     Class<T> type() {
         return type;
     }
@@ -277,20 +281,32 @@ final class ScalarShape<T> extends Shape {
             array.write(out);
             return;
         }
-        String text = purpose == Purpose.STATE ? text(value) : format.apply(type.cast(value));
-        if (syntax == Syntax.CHECKED_STRING) {
-            if (purpose != Purpose.RESULT && !parse.apply(text).equals(value)) {
-                throw new IllegalArgumentException(
-                        "the text of a "
-                                + type.getName()
-                                + " parses to a different value, so storing it would lose data");
-            }
-            out.writeString(text);
-        } else if (syntax == Syntax.STRING || syntax == Syntax.FLOATING && isNonFinite(text)) {
+        String text = checkedText(value, purpose);
+        if (isQuoted(text)) {
             out.writeString(text);
         } else {
             out.writeRawValue(text);
         }
+    }
+
+    /** Returns the text to write, and throws if storing it would lose data. */
+    String checkedText(Object value, Purpose purpose) {
+        String text = purpose == Purpose.STATE ? text(value) : format.apply(type.cast(value));
+        if (syntax == Syntax.CHECKED_STRING
+                && purpose != Purpose.RESULT
+                && !parse.apply(text).equals(value)) {
+            throw new IllegalArgumentException(
+                    "the text of a "
+                            + type.getName()
+                            + " parses to a different value, so storing it would lose data");
+        }
+        return text;
+    }
+
+    boolean isQuoted(String text) {
+        return syntax == Syntax.STRING
+                || syntax == Syntax.CHECKED_STRING
+                || (syntax == Syntax.FLOATING && isNonFinite(text));
     }
 
     @Override
