@@ -2,6 +2,7 @@ package dev.lockstep.raft.core;
 
 import dev.lockstep.raft.core.role.RaftState;
 import dev.lockstep.raft.core.role.RoleManager;
+import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.AppendRejected;
 import dev.lockstep.raft.message.EntryCopy;
@@ -58,7 +59,19 @@ final class MessageDispatcher {
             return; // no votes or acknowledgements until bootstrap is complete
         } else if (state.histories.isSuspect(from, message)) {
             return; // another group's log positions are meaningless here
-        } else if (message instanceof ReplicaClosed) {
+        } else if (isReplication(message) && message.term() == state.terms.current()) {
+            roles.current().onMessage(from, message);
+        } else {
+            receiveOther(from, message);
+        }
+    }
+
+    private static boolean isReplication(Message message) {
+        return message instanceof AppendEntries || message instanceof AppendAccepted;
+    }
+
+    private void receiveOther(ReplicaId from, Message message) {
+        if (message instanceof ReplicaClosed) {
             if (state.configurations.membership().isVoter(from)) {
                 state.env.closed(from.node());
             }

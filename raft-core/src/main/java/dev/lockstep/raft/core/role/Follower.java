@@ -282,7 +282,13 @@ public final class Follower extends RoleState {
             if (state.awaitsFirstSnapshot()) {
                 state.fetchFirstSnapshot(from, 0);
             }
-        } else if (message instanceof RequestSleep request) {
+        } else {
+            onRareMessage(from, message);
+        }
+    }
+
+    private void onRareMessage(ReplicaId from, Message message) {
+        if (message instanceof RequestSleep request) {
             onRequestSleep(from, request);
         } else if (message instanceof InstallSnapshot offer) {
             hear(from);

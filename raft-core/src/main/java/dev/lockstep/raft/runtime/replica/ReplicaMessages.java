@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.CheckCommands;
 import dev.lockstep.raft.message.CheckState;
@@ -141,7 +142,18 @@ final class ReplicaMessages {
             if (proposals.awaits(reply) || !(admin.onReply(from, reply) || reads.onReply(reply))) {
                 proposals.onReply(from, reply);
             }
-        } else if (message instanceof RequestChange request) {
+        } else if (message instanceof AppendEntries append && throttle.drops(from, append)) {
+            context.turn().schedule();
+        } else if (message instanceof AppendEntries || message instanceof AppendAccepted) {
+            deliver(from, message);
+        } else {
+            receiveOther(from, message);
+        }
+    }
+
+    /** Handles the messages that are not part of a write. */
+    private void receiveOther(ReplicaId from, Message message) {
+        if (message instanceof RequestChange request) {
             admin.onRequestChange(from, request);
         } else if (message instanceof CountCopies count) {
             admin.onCountCopies(from, count);
@@ -158,8 +170,7 @@ final class ReplicaMessages {
             long timeoutNanos = driver.options().electionTimeout().toNanos();
             loop.peers().delays().responded(from.node(), reply.sentNanos(), now, timeoutNanos);
             logTime.onReply(from, reply);
-        } else if (message instanceof AppendEntries append && throttle.drops(from, append)) {
-            context.turn().schedule();
+
         } else if (message instanceof EntryCopy copy && !loader.isCopy(copy.entry())) {
             context.log()
                     .warn(
