@@ -7,11 +7,13 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.LazyResults;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.PublishingStateMachine;
 import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param <Q> the type of queries
  * @param <R> the type of the results of both
  */
-public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachine {
+public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachine, LazyResults {
     private final Codecs<C, Q, R> codecs;
 
     /** The query that {@link #prepareRead} has just declined, kept so that it is decoded once. */
@@ -42,8 +44,8 @@ public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachi
     }
 
     /**
-     * Applies a committed command. An exception from this method, or from encoding its result,
-     * halts the replica, so report an invalid command in the result.
+     * Applies a committed command. An exception from this method halts the replica, so report an
+     * invalid command in the result. Only a replica that responds or stores the result encodes it.
      *
      * @param command the decoded command
      * @param entry the command's log position and timestamp
@@ -59,6 +61,11 @@ public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachi
 
     @Override
     public final Payload apply(Command entry, EventSink events) {
+        return applyLazily(entry, events).get();
+    }
+
+    @Override
+    public final Supplier<Payload> applyLazily(Command entry, EventSink events) {
         C command;
         try {
             command = decode(entry.payload());
@@ -69,7 +76,8 @@ public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachi
                             + e,
                     e);
         }
-        return encode(apply(command, entry, events));
+        R result = apply(command, entry, events);
+        return () -> encode(result);
     }
 
     @Override

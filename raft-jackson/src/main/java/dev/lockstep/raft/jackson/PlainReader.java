@@ -22,6 +22,11 @@ final class PlainReader {
     /** Returns the value, or null if the document needs Jackson's parser. */
     static @Nullable Object read(Shape shape, Payload document) {
         PlainReader reader = new PlainReader(document.toByteArray());
+        for (byte each : reader.bytes) {
+            if (each < 0 || each == '\\') {
+                return null; // before any object is built in vain
+            }
+        }
         try {
             Object value = reader.value(shape, 0);
             return reader.next == document.size() ? value : null;

@@ -12,11 +12,11 @@ import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -26,7 +26,7 @@ class CodecCallsTest {
 
     record Result(Queue<String> names) {}
 
-    private final Map<String, Integer> calls = new HashMap<>();
+    private final Map<String, Integer> calls = new ConcurrentHashMap<>();
     private final Codecs<Items, String, Result> json =
             JsonCodecs.of(Items.class, String.class, Result.class);
     private final Codecs<Items, String, Result> codecs =
@@ -68,7 +68,8 @@ class CodecCallsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void commandIsDecodedOnceForValidationAndOncePerReplica(boolean inSession) {
-        try (RaftCluster cluster = RaftCluster.simulated(3, 1)) {
+        // A simulated cluster encodes every result, to compare them.
+        try (RaftCluster cluster = RaftCluster.real(3)) {
             var group = cluster.open("items", () -> new Register());
             Items items = new Items(List.of("a"));
             for (String node : cluster.nodes()) {
@@ -76,11 +77,11 @@ class CodecCallsTest {
                 calls.clear();
                 (inSession ? client.openSession().join().propose(items) : client.propose(items))
                         .join();
-                cluster.pass(Duration.ofSeconds(1));
+                cluster.nodes().forEach(each -> group.on(each).awaitReady().join());
                 assertThat(calls)
                         .containsEntry("encode command", 1)
                         .containsEntry("decode command", 4)
-                        .containsEntry("encode result", 3)
+                        .containsEntry("encode result", inSession ? 3 : 1)
                         .containsEntry("decode result", 1);
             }
         }
@@ -102,11 +103,37 @@ class CodecCallsTest {
     }
 
     @Test
-    void noReplicaContinuesPastAResultThatCannotBeEncoded() {
+    void resultThatCannotBeEncodedFailsOnlyItsCall() {
+        try (RaftCluster cluster = RaftCluster.real(3)) {
+            var group = cluster.open("items", () -> new Register());
+            for (String node : cluster.nodes()) {
+                var client = group.on(node).typed(codecs);
+                assertThat(client.propose(new Items(List.of(node))).join().names())
+                        .containsExactly(node);
+
+                assertThatThrownBy(client.propose(new Items(List.of()))::join)
+                        .hasCauseInstanceOf(OutcomeUnknown.class)
+                        .hasMessageContaining("was applied")
+                        .hasMessageContaining("cannot encode");
+
+                for (String reader : cluster.nodes()) {
+                    assertThat(group.on(reader).typed(codecs).read("").join().names()).isEmpty();
+                }
+            }
+        }
+    }
+
+    @Test
+    void noReplicaContinuesPastASessionResultThatCannotBeStored() {
         try (RaftCluster cluster = RaftCluster.simulated(3, 1)) {
             var group = cluster.open("items", () -> new Register());
             var replicas = cluster.nodes().stream().map(group::on).toList();
-            var call = group.onLeader().typed(codecs).propose(new Items(List.of()));
+            var call =
+                    group.onLeader()
+                            .typed(codecs)
+                            .openSession()
+                            .join()
+                            .propose(new Items(List.of()));
             assertThatThrownBy(call::join).hasCauseInstanceOf(OutcomeUnknown.class);
             cluster.pass(Duration.ofSeconds(10));
             assertThat(replicas)

@@ -3,10 +3,14 @@ package dev.lockstep.raft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.LazyResults;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 import dev.lockstep.raft.spi.SnapshotSource;
@@ -24,6 +28,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -41,6 +46,7 @@ class ResultPacingTest {
     private final VirtualTime time = new VirtualTime(1);
     private final SimulatedNetwork network = new SimulatedNetwork(time, MessageCodec.BY_REFERENCE);
     private final List<RaftGroup> groups = new ArrayList<>();
+    private final List<RaftHost> hosts = new ArrayList<>();
     private int leader;
     private long callbackNanos;
     private long executorFreeNanos;
@@ -73,6 +79,34 @@ class ResultPacingTest {
         assertThat(delivered(group, 1000, Payload.EMPTY)).isEqualTo(1000);
         assertThat(delivered(group, BURST, Payload.of("large"))).isEqualTo(BURST);
         assertThat(peakBytes).isLessThan(BUDGET_BYTES);
+    }
+
+    @Test
+    void followerThatEncodesNoResultsLearnsTheirSizeFromReplies() {
+        List<RaftGroup> lazyGroups =
+                hosts.stream()
+                        .map(host -> host.open("lazy", new LazyLargeResults(host.memory())))
+                        .toList();
+        assertThat(delivered(lazyGroups.get(0), 1, Payload.EMPTY)).isEqualTo(1);
+        RaftGroup follower =
+                lazyGroups.stream()
+                        .filter(each -> each.status().role() == Role.FOLLOWER)
+                        .findFirst()
+                        .orElseThrow();
+        assertThat(delivered(follower, 16, Payload.of("large"))).isEqualTo(16);
+        callbackNanos = SECOND / 100;
+
+        var calls =
+                Stream.generate(() -> follower.propose(Payload.of("large"))).limit(BURST).toList();
+        time.runUntil(
+                CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new))::isDone,
+                30 * SECOND);
+
+        // A refusal is definite, whereas a result that arrives without space is lost.
+        assertThat(calls)
+                .extracting(call -> call.handle((result, failure) -> failure).join())
+                .noneMatch(OutcomeUnknown.class::isInstance)
+                .containsNull();
     }
 
     /** Proposes a burst, and returns how many of its commands got their result. */
@@ -117,10 +151,22 @@ class ResultPacingTest {
                         .memoryBytes(BUDGET_BYTES)
                         .start();
         groups.add(host.open("g", new LargeResults(host.memory())));
+        hosts.add(host);
+    }
+
+    private final class LazyLargeResults extends LargeResults implements LazyResults {
+        LazyLargeResults(MemoryBudget budget) {
+            super(budget);
+        }
+
+        @Override
+        public Supplier<Payload> applyLazily(Command command, EventSink events) {
+            return () -> apply(command);
+        }
     }
 
     /** Returns a large result for every command that is not empty. */
-    private final class LargeResults implements StateMachine {
+    private class LargeResults implements StateMachine {
         private final MemoryBudget budget;
 
         LargeResults(MemoryBudget budget) {

@@ -12,6 +12,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
+import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.proposal.Proposal;
 import dev.lockstep.raft.runtime.queue.ApplyLoad;
@@ -22,11 +23,13 @@ import dev.lockstep.raft.runtime.subscription.EventCollector;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.LazyResults;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,6 +54,9 @@ public final class Applier {
     private final GroupId group;
     private final GroupLogger log;
     private final StateMachine machine;
+
+    /** The same machine, or null if it encodes every result. */
+    private final @Nullable LazyResults lazyMachine;
 
     /** Null unless the state machine is durable. */
     private final @Nullable DurableMachineState durable;
@@ -131,6 +137,7 @@ public final class Applier {
         this.group = group;
         this.log = log;
         this.machine = machine;
+        this.lazyMachine = machine instanceof LazyResults lazy ? lazy : null;
         this.durable = durable;
         this.held = durable == null ? null : new HeldCompletions();
         this.appliedIndex = durable == null ? 0 : durable.reached().index();
@@ -193,6 +200,9 @@ public final class Applier {
         /** Whether the last step ended in a pause of the {@link ResultPacer}. */
         boolean paused;
 
+        /** Encodes the result of the current entry, if that was applied lazily. */
+        @Nullable Supplier<Payload> encoder;
+
         Batch(List<Entry> entries, @Nullable Proposal[] waiting) {
             this.entries = entries;
             this.waiting = waiting;
@@ -227,7 +237,7 @@ public final class Applier {
 
         @Override
         public Payload apply(Payload command) {
-            return runMachine(entries.get(current), command);
+            return runMachine(this, entries.get(current), command);
         }
     }
 
@@ -269,6 +279,10 @@ public final class Applier {
                 Proposal.releaseBytes(batch.waiting, i, runEnd + 1);
             }
             Payload result = runEntry(entry, batch);
+            if (batch.encoder != null) {
+                result = proposal == null ? null : encode(entry, proposal, batch.encoder);
+                batch.encoder = null;
+            }
             if (result != null) {
                 complete(entry, proposal, result);
             }
@@ -327,14 +341,20 @@ public final class Applier {
         return result;
     }
 
-    private Payload runMachine(Entry entry, Payload command) {
+    private Payload runMachine(Batch batch, Entry entry, Payload command) {
         if (durable != null && durable.holds(entry.index())) {
             return durable.replayResult(entry);
         }
         // Java 17's escape analysis removes both objects only if the inner one is created first.
         LogPosition position = entry.position();
         long timestampMillis = entry.timestampMillis();
-        Payload result = collector.apply(machine, new Command(position, timestampMillis, command));
+        Command committed = new Command(position, timestampMillis, command);
+        Payload result = Payload.EMPTY;
+        if (lazyMachine != null && entry.kind() == EntryKind.COMMAND) {
+            batch.encoder = collector.applyLazily(lazyMachine, committed);
+        } else {
+            result = collector.apply(machine, committed);
+        }
         untimedCommands++;
         load.ran();
         if (durable != null) {
@@ -357,16 +377,38 @@ public final class Applier {
         }
         long index = entry.index();
         if (pacer.mustDrop(proposal.completion.receiver(), result.size())) {
-            OutcomeUnknown cause = ResultReceiver.dropped(index, result.size());
-            if (held == null) {
-                proposal.completion.unknown(cause);
-            } else {
-                held.add(() -> proposal.completion.unknown(cause));
-            }
+            completeWithoutResult(proposal, ResultReceiver.dropped(index, result.size()));
         } else if (held == null) {
             proposal.applied(index, result);
         } else {
             held.add(() -> proposal.applied(index, result));
+        }
+    }
+
+    /** Returns null if encoding fails. The replica continues, like those that encode nothing. */
+    private @Nullable Payload encode(Entry entry, Proposal proposal, Supplier<Payload> encoder) {
+        try {
+            Payload result = encoder.get();
+            return result == null ? Payload.EMPTY : result.compact();
+        } catch (Throwable e) {
+            JvmErrors.rethrowOutOfMemory(e);
+            log.warn(LOG, "{}: cannot encode the result at {}", group, entry.position(), e);
+            completeWithoutResult(
+                    proposal,
+                    new OutcomeUnknown(
+                            "the command was applied at index "
+                                    + entry.index()
+                                    + ", but its result cannot be encoded: "
+                                    + Throwables.text(e)));
+            return null;
+        }
+    }
+
+    private void completeWithoutResult(Proposal proposal, OutcomeUnknown cause) {
+        if (held == null) {
+            proposal.completion.unknown(cause);
+        } else {
+            held.add(() -> proposal.completion.unknown(cause));
         }
     }
 

@@ -4,7 +4,7 @@ import dev.lockstep.raft.spi.ResultAccount;
 
 /**
  * Estimates the size of a group's next result, as a moving average in which small results count as
- * empty. The group's apply queue updates it; any thread may read it.
+ * empty. Any thread may use it; concurrent updates can lose a sample.
  */
 public final class ResultSize {
     private static final int WEIGHT = 8;

@@ -23,6 +23,7 @@ import dev.lockstep.raft.runtime.proposal.ProposalMemory;
 import dev.lockstep.raft.runtime.proposal.ProposalValidator;
 import dev.lockstep.raft.runtime.proposal.ReplyGrace;
 import dev.lockstep.raft.runtime.proposal.TrialDecoding;
+import dev.lockstep.raft.runtime.queue.ResultSize;
 import dev.lockstep.raft.runtime.request.RefusalCauses;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyFields;
@@ -30,6 +31,7 @@ import dev.lockstep.raft.runtime.turn.AnnouncedRole;
 import dev.lockstep.raft.runtime.turn.CoreDriver;
 import dev.lockstep.raft.runtime.turn.GroupContext;
 import dev.lockstep.raft.runtime.turn.ReplySender;
+import dev.lockstep.raft.spi.LazyResults;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +54,10 @@ public final class ReplicaProposals {
     private final ProposalGate gate;
     private final @Nullable TrialDecoding trials;
     private final ReplySender replies;
+
+    /** Learns from the leader's replies if a follower encodes no results; otherwise null. */
+    private final @Nullable ResultSize resultSize;
+
     private final LeaderSilence silence = new LeaderSilence();
 
     /** Null until a reply to a forwarded proposal is overdue. */
@@ -104,6 +110,10 @@ public final class ReplicaProposals {
                         refusals,
                         admission::queueFull);
         this.replies = replies;
+        this.resultSize =
+                validator.machine() instanceof LazyResults
+                        ? context.applyQueue().load().resultSize()
+                        : null;
     }
 
     // ---- proposals of this host ----
@@ -174,6 +184,8 @@ public final class ReplicaProposals {
         long now = driver.nowNanos();
         if (reply.outcome() == ProposalReply.Outcome.OVERLOADED) {
             admission.refusedByLeader(ReplyFields.retryHint(reply), now);
+        } else if (resultSize != null && reply.outcome() == ProposalReply.Outcome.DONE) {
+            resultSize.record(reply.result().size());
         }
         if (forwarder.replied(from, reply, now)) {
             pause.start();

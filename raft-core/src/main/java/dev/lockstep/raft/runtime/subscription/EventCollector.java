@@ -5,9 +5,11 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PublishedEvent;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.LazyResults;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,16 +32,33 @@ public final class EventCollector implements EventSink {
         applying = Thread.currentThread().getId();
         try {
             Payload result = machine.apply(command, this);
-            if (current != null) {
-                if (finished == null) {
-                    finished = new ArrayList<>();
-                }
-                finished.add(new EventBatch(command.position().index(), current));
-            }
+            keepEvents(command);
             return result == null ? Payload.EMPTY : result.compact();
         } finally {
             applying = 0;
             current = null;
+        }
+    }
+
+    /** Like {@link #apply}, but returns the encoder of the result. */
+    public Supplier<Payload> applyLazily(LazyResults machine, Command command) {
+        applying = Thread.currentThread().getId();
+        try {
+            Supplier<Payload> encoder = machine.applyLazily(command, this);
+            keepEvents(command);
+            return encoder;
+        } finally {
+            applying = 0;
+            current = null;
+        }
+    }
+
+    private void keepEvents(Command command) {
+        if (current != null) {
+            if (finished == null) {
+                finished = new ArrayList<>();
+            }
+            finished.add(new EventBatch(command.position().index(), current));
         }
     }
 
