@@ -8,6 +8,7 @@ import dev.lockstep.raft.spi.Command;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A command that a {@link Replay} has applied.
@@ -19,6 +20,7 @@ public final class ReplayStep<C, R> {
     private final Codecs<C, ?, R> codecs;
     private final Command entry;
     private final Payload result;
+    private final @Nullable Throwable encodingFailure;
     private final List<PublishedEvent> events;
     private final boolean mayBeUncommitted;
 
@@ -26,11 +28,13 @@ public final class ReplayStep<C, R> {
             Codecs<C, ?, R> codecs,
             Command entry,
             Payload result,
+            @Nullable Throwable encodingFailure,
             List<PublishedEvent> events,
             boolean mayBeUncommitted) {
         this.codecs = codecs;
         this.entry = entry;
         this.result = result;
+        this.encodingFailure = encodingFailure;
         this.events = List.copyOf(events);
         this.mayBeUncommitted = mayBeUncommitted;
     }
@@ -55,8 +59,17 @@ public final class ReplayStep<C, R> {
         return codecs.commands().decode(entry.payload());
     }
 
-    /** Decodes the result. */
+    /**
+     * Decodes the result.
+     *
+     * @throws IllegalStateException if the state machine could not encode it
+     */
     public R result() {
+        if (encodingFailure != null) {
+            throw new IllegalStateException(
+                    "the result at index " + index() + " cannot be encoded: " + encodingFailure,
+                    encodingFailure);
+        }
         return codecs.results().decode(result);
     }
 
@@ -81,6 +94,9 @@ public final class ReplayStep<C, R> {
 
     /** Returns whether the results are equal, as bytes or for each release that can decode both. */
     boolean hasSameResult(ReplayStep<?, ?> other) {
+        if (encodingFailure != null || other.encodingFailure != null) {
+            return encodingFailure != null && other.encodingFailure != null;
+        }
         if (result.equals(other.result)) {
             return true;
         }
@@ -108,7 +124,11 @@ public final class ReplayStep<C, R> {
     }
 
     String describeOutcome() {
-        return describe(codecs.results(), result) + (events.isEmpty() ? "" : ", events " + events);
+        String text =
+                encodingFailure == null
+                        ? describe(codecs.results(), result)
+                        : "a result that cannot be encoded (" + encodingFailure + ")";
+        return text + (events.isEmpty() ? "" : ", events " + events);
     }
 
     static String describe(Codec<?> codec, Payload payload) {

@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage.tools;
 
 import dev.lockstep.raft.applied.AppliedState;
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PublishedEvent;
 import dev.lockstep.raft.model.StateHash;
@@ -10,6 +11,8 @@ import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.runtime.backup.EntryCursor;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
+import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.LazyResults;
 import dev.lockstep.raft.spi.SnapshotReader;
 import dev.lockstep.raft.spi.SnapshotSection;
 import dev.lockstep.raft.spi.StateHasher;
@@ -206,17 +209,24 @@ final class ReplayedReplica<C, R> implements Closeable {
     private ReplayStep<C, R> run(Entry entry, Payload payload) {
         Command command = new Command(entry.position(), entry.timestampMillis(), payload);
         List<PublishedEvent> events = new ArrayList<>();
-        Payload result;
+        EventSink sink =
+                (topic, data) ->
+                        events.add(new PublishedEvent(topic, Payload.wrap(data.toByteArray())));
+        Payload result = null;
+        Throwable encodingFailure = null;
         try {
-            result =
-                    machine()
-                            .apply(
-                                    command,
-                                    (topic, data) ->
-                                            events.add(
-                                                    new PublishedEvent(
-                                                            topic,
-                                                            Payload.wrap(data.toByteArray()))));
+            if (entry.kind() == EntryKind.COMMAND && machine() instanceof LazyResults lazy) {
+                Supplier<Payload> encoder = lazy.applyLazily(command, sink);
+                try {
+                    result = encoder.get();
+                } catch (OutOfMemoryError e) {
+                    throw e;
+                } catch (Throwable e) {
+                    encodingFailure = e; // a host continues too
+                }
+            } else {
+                result = machine().apply(command, sink);
+            }
         } catch (OutOfMemoryError e) {
             throw e;
         } catch (Throwable e) {
@@ -236,6 +246,7 @@ final class ReplayedReplica<C, R> implements Closeable {
                 codecs,
                 command,
                 Objects.requireNonNullElse(result, Payload.EMPTY),
+                encodingFailure,
                 events,
                 entry.index() > committedIndex);
     }

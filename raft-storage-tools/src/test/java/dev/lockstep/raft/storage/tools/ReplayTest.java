@@ -112,6 +112,32 @@ class ReplayTest {
         return new Sum(each -> each == number ? each + 1000 : each);
     }
 
+    private static final class SumWithoutResults extends Sum {
+        @Override
+        protected Long apply(Long number, Command entry, EventSink events) {
+            super.apply(number, entry, events);
+            return null;
+        }
+    }
+
+    @Test
+    void continuesLikeTheHostPastAResultThatCannotBeEncoded() throws Exception {
+        try (RaftHost host = alone(KEEP_LOG)) {
+            RaftGroup group = host.open("g", new SumWithoutResults());
+            assertThatThrownBy(() -> add(group, 1)).hasMessageContaining("cannot be encoded");
+            assertThatThrownBy(() -> add(group, 2)).hasMessageContaining("cannot be encoded");
+        }
+
+        try (var replay = Replay.of(root.resolve("n1"), "g").open(SumWithoutResults::new, CODECS)) {
+            replay.runTo(0);
+            ReplayStep<Long, Long> step = replay.next();
+            assertThatThrownBy(step::result).hasMessageContaining("cannot be encoded");
+            assertThat(step.events()).hasSize(1);
+            replay.runTo(replay.lastIndex());
+            assertThat(replay.query(0L)).isEqualTo(3);
+        }
+    }
+
     @Test
     void appliesWhatTheHostAppliedAndChangesNoFile() throws Exception {
         long first;
