@@ -3,7 +3,10 @@ package dev.lockstep.raft.jackson;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.lockstep.raft.model.EventBatch;
 import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.PublishedEvent;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.spi.Command;
@@ -16,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +48,7 @@ class CodecCallsTest {
         @Override
         protected Result apply(Items items, Command entry, EventSink events) {
             setState(items);
+            items.names().forEach(name -> events.publish(name, Payload.EMPTY));
             return items.names().isEmpty() ? new Result(new PriorityQueue<>()) : read("");
         }
 
@@ -83,6 +88,38 @@ class CodecCallsTest {
                         .containsEntry("decode command", 4)
                         .containsEntry("encode result", inSession ? 3 : 1)
                         .containsEntry("decode result", 1);
+            }
+        }
+    }
+
+    @Test
+    void replicasThatEncodeNoResultPublishTheEvents() {
+        try (RaftCluster cluster = RaftCluster.real(3)) {
+            var group = cluster.open("items", () -> new Register());
+            for (String node : cluster.nodes()) {
+                CompletableFuture<EventBatch> first = new CompletableFuture<>();
+                var unused = group.on(node).subscribe(node, 0, first::complete);
+                group.on(node).typed(codecs).propose(new Items(List.of(node))).join();
+                assertThat(first)
+                        .succeedsWithin(Duration.ofSeconds(10))
+                        .extracting(EventBatch::events)
+                        .isEqualTo(List.of(new PublishedEvent(node, Payload.EMPTY)));
+            }
+        }
+    }
+
+    @Test
+    void commandsInAndOutsideASessionGetTheirOwnResultsInOneBatch() {
+        try (RaftCluster cluster = RaftCluster.real(1)) {
+            var client = cluster.open("items", () -> new Register()).onLeader().typed(codecs);
+            var session = client.openSession().join();
+            List<CompletableFuture<Result>> results = new ArrayList<>();
+            for (int i = 0; i < 100; i++) {
+                Items items = new Items(List.of("item" + i));
+                results.add(i % 2 == 0 ? client.propose(items) : session.propose(items));
+            }
+            for (int i = 0; i < results.size(); i++) {
+                assertThat(results.get(i).join().names()).containsExactly("item" + i);
             }
         }
     }

@@ -74,6 +74,15 @@ class PlainDocumentTest {
     }
 
     @Test
+    void absentNullableListDiffersFromAnEmptyOne() {
+        record Tags(@Nullable List<String> names) {}
+        var format = new JsonFormat<>(Tags.class, Purpose.REQUEST);
+        for (Tags tags : List.of(new Tags(null), new Tags(List.of()))) {
+            assertThat(format.decode(format.encode(tags))).isEqualTo(tags);
+        }
+    }
+
+    @Test
     void limitsAreThoseOfJackson() {
         for (Value value : List.of(Switch.ON, new Many(List.of()))) {
             for (int level = 0; level < 36; level++) {
