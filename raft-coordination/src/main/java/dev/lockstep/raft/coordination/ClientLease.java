@@ -48,7 +48,7 @@ final class ClientLease implements Lease {
 
     @Override
     public CompletableFuture<Void> lost() {
-        return lease.lost().copy();
+        return connection.exposeLoss(lease.lost());
     }
 
     @Override

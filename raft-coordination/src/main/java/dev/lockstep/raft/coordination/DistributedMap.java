@@ -205,7 +205,7 @@ public final class DistributedMap {
      * Reports every change to keys with a prefix after a revision, in order, with no gap or
      * duplicate. The watch continues through outages.
      *
-     * @param listener runs on the callback thread, and delays other callbacks while it blocks
+     * @param listener runs on a callback thread, for one change at a time, and may block
      * @return the watch, whose index is the revision from which to resume. It ends with {@link
      *     EventsCompacted} if the changes are no longer retained or the group has another history,
      *     or with the listener's exception
@@ -229,7 +229,7 @@ public final class DistributedMap {
      * lags skips to a later revision, and lists again if changes were compacted or the group has
      * another history. Does not block.
      *
-     * @param observer runs on the callback thread; an exception ends the subscription
+     * @param observer runs on a callback thread; an exception ends the subscription
      */
     public Subscription observe(String prefix, Consumer<Listing> observer) {
         return MapWatch.listings(

@@ -21,8 +21,9 @@ public interface LeaderElection {
      * Campaigns until the result is closed, queuing again whenever a leadership is lost or
      * released.
      *
-     * @param elected receives each leadership on the callback thread, and must not block. If it
-     *     throws, the candidate resigns
+     * @param elected receives each leadership on a callback thread, and may do the leader's work
+     *     there while {@link Permit#isHeld}. Returning keeps the leadership, and throwing resigns.
+     *     The candidate does not campaign again until the callback has returned
      */
     Candidate join(String candidate, Consumer<Permit> elected);
 
@@ -33,8 +34,8 @@ public interface LeaderElection {
     CompletableFuture<Optional<Leader>> leaderAsync();
 
     /**
-     * Reports the current leader and then changes, in order, on the callback thread. An observer
-     * that lags skips to the latest.
+     * Reports the current leader and then changes, in order, on a callback thread. An observer that
+     * lags skips to the latest.
      */
     Observation observe(Consumer<Optional<Leader>> observer);
 

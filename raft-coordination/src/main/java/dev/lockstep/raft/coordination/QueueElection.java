@@ -2,6 +2,7 @@ package dev.lockstep.raft.coordination;
 
 import dev.lockstep.raft.coordination.client.Connection;
 import dev.lockstep.raft.coordination.client.EventFeed;
+import dev.lockstep.raft.coordination.client.callback.CallbackSource;
 import dev.lockstep.raft.coordination.state.lease.PermitRequest;
 import dev.lockstep.raft.coordination.state.lease.PermitTable;
 import dev.lockstep.raft.coordination.state.lease.QueueStatus;
@@ -77,22 +78,19 @@ final class QueueElection implements LeaderElection {
     public Observation observe(Consumer<Optional<Leader>> observer) {
         Reporter reporter = new Reporter(Objects.requireNonNull(observer, "observer"));
         connection.checkOpen();
-        EventFeed feed =
-                new EventFeed(
-                        connection,
-                        PermitTable.status(queue),
-                        PermitTable.electionTopic(queue),
-                        reporter::update);
-        feed.start();
+        reporter.feed.start();
         return () -> {
             reporter.closed = true;
-            feed.close();
+            reporter.feed.close();
         };
     }
 
     /** Keeps only the latest status, so that a slow observer costs no memory. */
     private final class Reporter {
         private final Consumer<Optional<Leader>> observer;
+        private final EventFeed feed;
+        private final CallbackSource source =
+                CallbackSource.listener("an observer of election " + name);
         private final AtomicBoolean scheduled = new AtomicBoolean();
         private volatile Payload latest = Payload.EMPTY;
         private volatile boolean closed;
@@ -100,16 +98,24 @@ final class QueueElection implements LeaderElection {
 
         Reporter(Consumer<Optional<Leader>> observer) {
             this.observer = observer;
+            feed =
+                    new EventFeed(
+                            connection,
+                            PermitTable.status(queue),
+                            PermitTable.electionTopic(queue),
+                            this::update);
         }
 
         void update(Payload status) {
             latest = status;
             if (!scheduled.getAndSet(true)) {
-                connection.callbacks().execute(this::report);
+                feed.deliveryPending();
+                connection.callbacks().execute(source, this::report);
             }
         }
 
         private void report() {
+            feed.delivered();
             scheduled.set(false);
             Payload status = latest;
             if (!closed && !status.equals(reported)) {
@@ -134,9 +140,10 @@ final class QueueElection implements LeaderElection {
             if (!closed && !connection.isClosed()) {
                 Permits.Handle handle = permits.start(request, null);
                 current = handle;
+                CallbackSource source = CallbackSource.leadership(name, handle::isHeld);
                 Connection.when(
                         handle.result(),
-                        result -> connection.callbacks().execute(() -> lead(handle)),
+                        result -> connection.callbacks().execute(source, () -> lead(handle)),
                         this::failed);
             }
         }

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.coordination.client;
 
+import dev.lockstep.raft.coordination.client.callback.CallbackFuture;
+import dev.lockstep.raft.coordination.client.callback.Callbacks;
 import dev.lockstep.raft.coordination.state.structure.Wire;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
@@ -33,9 +35,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A client's access to its group and its threads. Thread-safe.
  *
- * <p>Protocol state is confined to {@link #loop}, which never runs application code. Callbacks have
- * a second loop, loss notifications a third and keep-alives a fourth, so that neither a slow
- * callback nor a burst of calls delays a keep-alive or the news of a loss.
+ * <p>Protocol state is confined to {@link #loop}, which never runs application code. Callbacks,
+ * loss notifications and keep-alives each have their own threads, so that neither a slow callback
+ * nor a burst of calls delays a keep-alive or the news of a loss.
  */
 public final class Connection {
     /**
@@ -50,8 +52,8 @@ public final class Connection {
     private final @Nullable Workers workers;
     private final EventLoop loop;
     private final Executor dispatcher;
-    private final EventLoop callbacks;
-    private final EventLoop losses;
+    private final Callbacks callbacks;
+    private final Callbacks losses;
     private final EventLoop leaseLoop;
     private final SessionChannel session;
 
@@ -84,8 +86,8 @@ public final class Connection {
             loop = loops.loop("coordination");
             dispatcher = loop::execute;
         }
-        callbacks = loops.loop("coordination-callbacks");
-        losses = loops.loop("coordination-losses");
+        callbacks = Callbacks.create("coordination-callbacks", workers);
+        losses = Callbacks.create("coordination-losses", workers);
         leaseLoop = loops.loop("coordination-leases");
         session = new SessionChannel(this);
     }
@@ -112,9 +114,9 @@ public final class Connection {
         dispatcher.execute(task);
     }
 
-    /** Returns the serial executor for application code. */
-    public Executor callbacks() {
-        return callbacks::execute;
+    /** Returns the executor for application code. */
+    public Callbacks callbacks() {
+        return callbacks;
     }
 
     public BlockedCalls blockedCalls() {
@@ -286,14 +288,14 @@ public final class Connection {
         when(future, value -> action.run(), failure -> action.run());
     }
 
-    /** Returns a copy for the application, which completes on the callback loop. */
+    /** Returns a copy for the application, which completes on a callback thread. */
     public <T> CompletableFuture<T> expose(CompletableFuture<T> future) {
         return expose(future, () -> {});
     }
 
     /** Also runs {@code abandoned} if the application cancels or completes the copy itself. */
     public <T> CompletableFuture<T> expose(CompletableFuture<T> future, Runnable abandoned) {
-        CompletableFuture<T> copy = new CompletableFuture<>();
+        CompletableFuture<T> copy = new CallbackFuture<>(callbacks, null);
         when(
                 future,
                 value ->
@@ -314,7 +316,12 @@ public final class Connection {
         return copy;
     }
 
-    /** Completes a future of the application on the loop for loss notifications. */
+    /** Returns the application's copy of a loss or closure, whose stages delay no other copy. */
+    public CompletableFuture<Void> exposeLoss(CompletableFuture<Void> lost) {
+        return workers == null ? CallbackFuture.copyOf(lost, losses, null) : lost.copy();
+    }
+
+    /** Completes a future on a thread for loss notifications. */
     public void notifyLoss(CompletableFuture<Void> lost) {
         losses.execute(() -> lost.complete(null));
     }

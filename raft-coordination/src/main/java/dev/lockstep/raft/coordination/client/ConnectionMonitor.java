@@ -1,12 +1,15 @@
 package dev.lockstep.raft.coordination.client;
 
+import dev.lockstep.raft.coordination.client.callback.CallbackSource;
+import dev.lockstep.raft.coordination.client.callback.Callbacks;
 import dev.lockstep.raft.coordination.state.lease.PermitTable;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.Workers;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.Future;
@@ -22,10 +25,10 @@ import org.slf4j.LoggerFactory;
  * the replica that serves the watches. A response shows that the replica had applied all that was
  * committed when the probe was sent. The view is current as of that time once every feed has either
  * reached the probe's index or waited for events throughout a probe, and the callbacks queued until
- * then have run.
+ * then have started.
  *
  * <p>The monitor has no timer and sends nothing while it has no listener. Its state is confined to
- * the connection's loop. Listeners have their own loop, because a blocked callback is one of the
+ * the connection's loop. Listeners have their own threads, because a blocked callback is one of the
  * things that they must hear of.
  */
 public final class ConnectionMonitor<S> {
@@ -37,7 +40,7 @@ public final class ConnectionMonitor<S> {
     private static final int PROBES_PER_LIMIT = 5;
 
     private final Connection connection;
-    private final Workers workers;
+    private final @Nullable Workers workers;
     private final long limitNanos;
     private final States<S> states;
 
@@ -61,7 +64,7 @@ public final class ConnectionMonitor<S> {
             Connection connection, @Nullable Workers workers, Duration limit, States<S> states) {
         this.states = states;
         this.connection = connection;
-        this.workers = workers != null ? workers : name -> new DaemonLoop(name, connection.clock());
+        this.workers = workers;
         limitNanos = limit.toNanos();
     }
 
@@ -89,15 +92,15 @@ public final class ConnectionMonitor<S> {
     }
 
     private void removed(Consumer<S> listener) {
-        if (run != null && run.audience.remove(listener) && run.audience.isEmpty()) {
+        if (run != null && run.audience.remove(listener) != null && run.audience.isEmpty()) {
             run.stop();
         }
     }
 
     /** The monitoring from the first listener's arrival until the last one's departure. */
     private final class Run {
-        final List<Consumer<S>> audience = new ArrayList<>();
-        private final EventLoop notifications = workers.loop("coordination-state");
+        final Map<Consumer<S>, CallbackSource> audience = new LinkedHashMap<>();
+        private final Callbacks notifications = Callbacks.create("coordination-state", workers);
         private Runnable deregister = () -> {};
         private EventLoop.Cancellation nextProbe = () -> {};
         private EventLoop.Cancellation expiry = () -> {};
@@ -131,9 +134,10 @@ public final class ConnectionMonitor<S> {
         }
 
         void add(Consumer<S> listener) {
-            audience.add(listener);
+            CallbackSource source = CallbackSource.listener("a connection listener");
+            audience.put(listener, source);
             if (state != null) {
-                tell(listener, state);
+                tell(listener, source, state);
             }
         }
 
@@ -208,12 +212,13 @@ public final class ConnectionMonitor<S> {
         private void change(S next) {
             if (!next.equals(state)) {
                 state = next;
-                audience.forEach(listener -> tell(listener, next));
+                audience.forEach((listener, source) -> tell(listener, source, next));
             }
         }
 
-        private void tell(Consumer<S> listener, S news) {
+        private void tell(Consumer<S> listener, CallbackSource source, S news) {
             notifications.execute(
+                    source,
                     () -> {
                         try {
                             if (listeners.contains(listener)) {

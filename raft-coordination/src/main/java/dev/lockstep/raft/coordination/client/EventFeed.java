@@ -32,6 +32,10 @@ public final class EventFeed implements Feed {
     private Runnable deregister = () -> {};
     private volatile @Nullable CompletableFuture<EventPage> parked;
     private volatile long index;
+
+    /** The index before the oldest update that the consumer holds back, if any. */
+    private volatile long heldIndex = Long.MAX_VALUE;
+
     private long delayNanos = MIN_DELAY_NANOS;
     private boolean warned;
     private boolean closed;
@@ -69,14 +73,24 @@ public final class EventFeed implements Feed {
         connection.loop().execute(this::stop);
     }
 
+    /** Counts the feed as behind, from the update being consumed until {@link #delivered}. */
+    public void deliveryPending() {
+        heldIndex = index;
+    }
+
+    public void delivered() {
+        heldIndex = Long.MAX_VALUE;
+    }
+
     @Override
     public long index() {
-        return index;
+        return Math.min(index, heldIndex);
     }
 
     @Override
     public @Nullable CompletableFuture<?> poll() {
-        return parked;
+        CompletableFuture<?> latest = parked;
+        return heldIndex == Long.MAX_VALUE ? latest : null;
     }
 
     private void stop() {

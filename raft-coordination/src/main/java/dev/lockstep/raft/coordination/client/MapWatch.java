@@ -1,5 +1,7 @@
 package dev.lockstep.raft.coordination.client;
 
+import dev.lockstep.raft.coordination.client.callback.CallbackFuture;
+import dev.lockstep.raft.coordination.client.callback.CallbackSource;
 import dev.lockstep.raft.coordination.map.KeyValue;
 import dev.lockstep.raft.coordination.map.Listing;
 import dev.lockstep.raft.coordination.map.MapChange;
@@ -42,6 +44,8 @@ public abstract class MapWatch implements Subscription, Feed {
     volatile long revision;
     volatile boolean stopped;
 
+    final CallbackSource source;
+
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private volatile @Nullable CompletableFuture<?> pending;
     private volatile @Nullable CompletableFuture<?> poll;
@@ -52,6 +56,7 @@ public abstract class MapWatch implements Subscription, Feed {
         this.connection = connection;
         this.map = map;
         this.prefix = MapFormat.checkPrefix(prefix);
+        source = CallbackSource.listener("the watch of '" + prefix + "' in map " + map);
     }
 
     public static Subscription changes(
@@ -69,7 +74,7 @@ public abstract class MapWatch implements Subscription, Feed {
         return new Listings(connection, map, prefix, observer).start();
     }
 
-    /** Passes a page to the application, on the callback thread. */
+    /** Passes a page to the application, on a callback thread. */
     abstract void deliver(EventPage page);
 
     /** Prepares to continue after missing events, or returns false if that would leave a gap. */
@@ -127,6 +132,7 @@ public abstract class MapWatch implements Subscription, Feed {
         connection
                 .callbacks()
                 .execute(
+                        source,
                         () -> {
                             step(delivery);
                             step(this::request);
@@ -158,8 +164,8 @@ public abstract class MapWatch implements Subscription, Feed {
         if (request != null) {
             request.cancel(false);
         }
-        // Callbacks are serial, so this follows a delivery in progress.
-        connection.callbacks().execute(() -> end(error));
+        // A source's callbacks are serial, so this follows a delivery in progress.
+        connection.callbacks().execute(source, () -> end(error));
     }
 
     private void end(@Nullable Throwable error) {
@@ -191,7 +197,7 @@ public abstract class MapWatch implements Subscription, Feed {
     @Override
     public final CompletableFuture<Void> ended() {
         endObserved = true;
-        return ended.copy();
+        return CallbackFuture.copyOf(ended, connection.callbacks(), source);
     }
 
     @Override
@@ -222,6 +228,7 @@ public abstract class MapWatch implements Subscription, Feed {
                 }
                 listener.accept(MapFormat.change(map, batch));
                 revision = batch.index();
+                source.progressed();
             }
             revision = page.throughIndex();
         }

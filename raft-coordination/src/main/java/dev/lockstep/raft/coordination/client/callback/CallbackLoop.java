@@ -1,0 +1,22 @@
+package dev.lockstep.raft.coordination.client.callback;
+
+import dev.lockstep.raft.spi.EventLoop;
+import org.jspecify.annotations.Nullable;
+
+/** Runs all callbacks on one loop, which keeps a simulation deterministic. */
+record CallbackLoop(EventLoop loop) implements Callbacks {
+    @Override
+    public void execute(CallbackSource source, Runnable task) {
+        loop.execute(task);
+    }
+
+    @Override
+    public boolean prepareToWait(@Nullable CallbackSource source) {
+        return !loop.inLoop();
+    }
+
+    @Override
+    public void close() {
+        loop.close();
+    }
+}

@@ -1,0 +1,82 @@
+package dev.lockstep.raft.coordination.client.callback;
+
+import dev.lockstep.raft.coordination.client.callback.CallbackSource.Kind;
+import java.util.ArrayDeque;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the oldest task whose source is idle and whose kind has a thread left. Not thread-safe.
+ */
+final class CallbackQueue {
+    record Task(long order, CallbackSource source, Runnable action) {}
+
+    private static final class Share {
+        final Queue<Task> ready = new ArrayDeque<>();
+        int freeThreads;
+    }
+
+    private final Map<Kind, Share> shares = new EnumMap<>(Kind.class);
+
+    /** The later tasks of each source that has one ready or running. */
+    private final Map<CallbackSource, Queue<Task>> later = new HashMap<>();
+
+    private long submitted;
+
+    CallbackQueue(int threadsPerKind) {
+        share(Kind.LISTENER).freeThreads = threadsPerKind;
+        share(Kind.FUTURE).freeThreads = threadsPerKind;
+        // A leader without a thread would keep its job from running anywhere.
+        share(Kind.LEADERSHIP).freeThreads = Integer.MAX_VALUE;
+    }
+
+    private Share share(Kind kind) {
+        return shares.computeIfAbsent(kind, unused -> new Share());
+    }
+
+    void add(CallbackSource source, Runnable action) {
+        Task task = new Task(submitted++, source, action);
+        Queue<Task> waiting = later.putIfAbsent(source, new ArrayDeque<>(0));
+        (waiting != null ? waiting : share(source.kind).ready).add(task);
+    }
+
+    @Nullable Task peek() {
+        Task oldest = null;
+        for (Share share : shares.values()) {
+            Task first = share.freeThreads > 0 ? share.ready.peek() : null;
+            if (first != null && (oldest == null || first.order() < oldest.order())) {
+                oldest = first;
+            }
+        }
+        return oldest;
+    }
+
+    @Nullable Task start() {
+        Task task = peek();
+        if (task != null) {
+            Share share = share(task.source().kind);
+            share.ready.remove();
+            share.freeThreads--;
+        }
+        return task;
+    }
+
+    void finish(CallbackSource source) {
+        Share share = share(source.kind);
+        share.freeThreads++;
+        Task next = Objects.requireNonNull(later.get(source)).poll();
+        if (next == null) {
+            later.remove(source);
+        } else {
+            share.ready.add(next);
+        }
+    }
+
+    boolean isFull(Kind kind) {
+        return share(kind).freeThreads == 0;
+    }
+}
