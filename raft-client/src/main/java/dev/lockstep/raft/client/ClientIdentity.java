@@ -9,7 +9,7 @@ import java.security.cert.X509Certificate;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The credentials that a client presented when it connected. Immutable. */
+/** The credentials that a client has presented, with its latest token. Immutable. */
 public final class ClientIdentity {
     private final InetSocketAddress address;
     private final @Nullable X509Certificate certificate;

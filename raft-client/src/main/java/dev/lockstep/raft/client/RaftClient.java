@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,10 +35,17 @@ import org.jspecify.annotations.Nullable;
  * callback of a local group.
  */
 public final class RaftClient implements AutoCloseable {
-    private final ClientRuntime runtime;
+    private static final int MAX_TOKEN_CHARS = 8192;
 
-    private RaftClient(ClientRuntime runtime) {
+    private final ClientRuntime runtime;
+    private final @Nullable TokenPoller tokens;
+
+    private RaftClient(ClientRuntime runtime, String token, @Nullable Supplier<String> source) {
         this.runtime = runtime;
+        tokens = source == null ? null : new TokenPoller(source, token, runtime::renewToken);
+        if (tokens != null) {
+            tokens.start();
+        }
     }
 
     /** Returns a new builder. */
@@ -55,14 +63,35 @@ public final class RaftClient implements AutoCloseable {
     }
 
     /**
+     * Replaces the token for later and waiting requests. Sessions, subscriptions, leases and locks
+     * continue. Call this while the hosts still accept the previous token. Does not block.
+     *
+     * @throws IllegalArgumentException unless the token has 1 to 8,192 characters
+     */
+    public void renewToken(String token) {
+        runtime.renewToken(checkToken(token));
+    }
+
+    /**
      * Closes this client's sessions, waits up to 1 second for requests in flight, and disconnects.
      * Remaining requests fail with {@code NotDone}, or with {@code OutcomeUnknown} if they may take
      * effect.
      */
     @Override
     public void close() {
+        if (tokens != null) {
+            tokens.close();
+        }
         runtime.close();
         JdkCaches.evictRecordTypes();
+    }
+
+    static String checkToken(@Nullable String token) {
+        if (token == null || token.isEmpty() || token.length() > MAX_TOKEN_CHARS) {
+            throw new IllegalArgumentException(
+                    "a token must have 1 to " + MAX_TOKEN_CHARS + " characters");
+        }
+        return token;
     }
 
     static Duration checkTimeout(String name, Duration timeout) {
@@ -75,14 +104,13 @@ public final class RaftClient implements AutoCloseable {
 
     /** Configures a client. Not thread-safe. */
     public static final class Builder {
-        private static final int MAX_TOKEN_CHARS = 8192;
-
         private @Nullable ClusterId cluster;
         private List<Address> seeds = List.of();
         private @Nullable TlsOptions tls;
         private @Nullable Path trusted;
         private boolean plaintext;
         private String token = "";
+        private @Nullable Supplier<String> tokenSupplier;
         private Duration timeout = Duration.ofSeconds(10);
         private @Nullable Executor callbacks;
 
@@ -143,11 +171,20 @@ public final class RaftClient implements AutoCloseable {
          * Sets a token of 1 to 8,192 characters for the hosts' {@link Authorizer}. Default: none.
          */
         public Builder token(String token) {
-            if (token.isEmpty() || token.length() > MAX_TOKEN_CHARS) {
-                throw new IllegalArgumentException(
-                        "a token must have 1 to " + MAX_TOKEN_CHARS + " characters");
-            }
-            this.token = token;
+            this.token = checkToken(token);
+            tokenSupplier = null;
+            return this;
+        }
+
+        /**
+         * Sets a source of tokens, in place of {@link #token}. {@link #build} calls it first, and
+         * fails if it fails. A background thread then calls it every second, and {@linkplain
+         * RaftClient#renewToken renews} the token when the result changes. After a failure there,
+         * the client logs a warning and keeps its token. The supplier may block, and should cache a
+         * token that is costly to get.
+         */
+        public Builder tokenSupplier(Supplier<String> supplier) {
+            tokenSupplier = Objects.requireNonNull(supplier, "supplier");
             return this;
         }
 
@@ -176,10 +213,11 @@ public final class RaftClient implements AutoCloseable {
          * @throws UncheckedIOException if the TLS files are unusable
          */
         public RaftClient build() {
-            return NettyThreadLocals.create(this::open);
+            String firstToken = tokenSupplier == null ? token : checkToken(tokenSupplier.get());
+            return NettyThreadLocals.create(() -> open(firstToken));
         }
 
-        private RaftClient open() {
+        private RaftClient open(String firstToken) {
             if (cluster == null || seeds.isEmpty()) {
                 throw new IllegalArgumentException(
                         "RaftClient needs "
@@ -197,9 +235,11 @@ public final class RaftClient implements AutoCloseable {
                                     seeds,
                                     loadTls(),
                                     plaintext,
-                                    new Request.Hello(FrameHandler.MAX_VERSION, token),
+                                    new Request.Hello(FrameHandler.MAX_VERSION, firstToken),
                                     timeout),
-                            callbacks));
+                            callbacks),
+                    firstToken,
+                    tokenSupplier);
         }
 
         private @Nullable ClientPortTls loadTls() {

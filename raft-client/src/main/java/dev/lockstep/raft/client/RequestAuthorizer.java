@@ -22,7 +22,7 @@ final class RequestAuthorizer {
     private static final Logger AUDIT = LoggerFactory.getLogger("dev.lockstep.raft.client.audit");
 
     private final List<Authorizer> authorizers;
-    private final ClientIdentity client;
+    private ClientIdentity client;
     private final BiConsumer<String, @Nullable Throwable> warnings;
     private final List<AccessPolicy> policies = new ArrayList<>();
 
@@ -33,6 +33,15 @@ final class RequestAuthorizer {
         this.authorizers = authorizers;
         this.client = client;
         this.warnings = warnings;
+    }
+
+    /** Replaces the client's token, also for the requests that still wait for a response. */
+    void renewToken(String token) {
+        client =
+                new ClientIdentity(
+                        client.address(),
+                        client.certificate().orElse(null),
+                        token.isEmpty() ? null : token);
     }
 
     /** Returns the request to run, whose command a policy may have changed, or throws NotDone. */

@@ -95,6 +95,10 @@ final class RequestDispatcher {
         return running > 0 || subscriptions.hasReady();
     }
 
+    void renewToken(String token) {
+        authorizer.renewToken(token);
+    }
+
     void endOfBatch() {
         batchGroups.clear();
     }

@@ -128,6 +128,10 @@ final class ServerConnection extends FrameHandler {
             dispatcher.dispatch(id, toGroup);
         } else if (request instanceof Request.Cancel) {
             dispatcher.cancel(id);
+        } else if (request instanceof Request.Hello hello && dispatcher.wasAuthorized()) {
+            // Any other client must reconnect, so that each guess of a token costs a handshake.
+            dispatcher.renewToken(hello.token());
+            write(id, new Response.Done());
         }
     }
 

@@ -72,6 +72,26 @@ class AuthorizationTest {
         cluster.close();
     }
 
+    @Test
+    void sessionAndSubscriptionOutlastTheirFirstToken() throws IOException {
+        AtomicBoolean expired = new AtomicBoolean();
+        Authorizer tokens =
+                (caller, name, operation) ->
+                        caller.hasToken("new") || (caller.hasToken("old") && !expired.get());
+        String seed = cluster.serve("n1", ClientServer.builder().authorizer(tokens));
+        RaftClient client = cluster.client(seeded(seed).token("wrong"));
+        GroupClient group = client.group("g");
+        assertThat(reason(group.propose(X))).isEqualTo(NotDone.Reason.REFUSED);
+        client.renewToken("old");
+        var page = group.nextEvents("y", group.proposeStamped(X).join().index());
+        RaftSession session = group.openSession().join();
+        client.renewToken("new");
+        session.propose(X).join();
+        expired.set(true);
+        assertThat(session.propose(Payload.of("y")).join().asLong()).isEqualTo(3);
+        assertThat(failure(page)).isNull();
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void waitingSubscriberGetsNoEventsAfterLosingItsRight(boolean byPolicy) throws IOException {

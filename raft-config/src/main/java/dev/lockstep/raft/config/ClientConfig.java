@@ -5,15 +5,21 @@ import static dev.lockstep.raft.config.Values.text;
 import dev.lockstep.raft.client.Authorizer;
 import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.client.RaftClient;
+import dev.lockstep.raft.runtime.options.TextFile;
 import dev.lockstep.raft.transport.netty.TlsOptions;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /** The {@code client-server.*} and {@code client.*} settings. */
 final class ClientConfig {
+    static final String TOKEN = "client-server.token";
+    static final String PREVIOUS_TOKEN = "client-server.previous-token";
+
     private ClientConfig() {}
 
     static Optional<ClientServer.Builder> server(Settings settings) {
@@ -22,6 +28,9 @@ final class ClientConfig {
         }
         settings.require("client-server.listen");
         ClientServer.Builder builder = settings.apply(Keys.CLIENT_SERVER, ClientServer.builder());
+        if (settings.has(TOKEN) || settings.has(PREVIOUS_TOKEN)) {
+            builder.authorizer(requireToken(settings));
+        }
         Settings tls = under(settings, "client-server.tls.", "tls.");
         if (!tls.byKey().isEmpty()) {
             builder.tls(tls(tls, "client-server"));
@@ -31,6 +40,9 @@ final class ClientConfig {
 
     static RaftClient.Builder client(Settings settings) {
         settings.require("client.seeds");
+        if (settings.has("client.token") && settings.has("client.token-file")) {
+            throw TransportConfig.conflict(settings, "client.token", "client.token-file");
+        }
         RaftClient.Builder builder =
                 settings.apply(
                         Keys.CLIENT,
@@ -43,11 +55,28 @@ final class ClientConfig {
         return tls.byKey().isEmpty() ? builder : builder.tls(tls(tls, "client"));
     }
 
-    static Authorizer requireToken(String token) {
-        if (token.isEmpty()) {
-            throw new IllegalArgumentException("the token must not be empty");
+    private static Authorizer requireToken(Settings settings) {
+        String token = settings.require(TOKEN).as(value -> Values.token(value, TOKEN));
+        if (!settings.has(PREVIOUS_TOKEN)) {
+            return (client, group, operation) -> client.hasToken(token);
         }
-        return (client, group, operation) -> client.hasToken(token);
+        String previous =
+                settings.require(PREVIOUS_TOKEN).as(value -> Values.token(value, PREVIOUS_TOKEN));
+        return (client, group, operation) -> client.hasToken(token) || client.hasToken(previous);
+    }
+
+    /** Returns a reader of the file, after checking that the file has a token now. */
+    static Supplier<String> tokenFile(Path file) {
+        Values.token(readToken(file), file.toString());
+        return () -> readToken(file);
+    }
+
+    private static String readToken(Path file) {
+        try {
+            return Values.strip(TextFile.read(file));
+        } catch (IOException e) {
+            throw new IllegalArgumentException("cannot read the token: " + e, e);
+        }
     }
 
     static TlsOptions tls(Settings tls, String section) {

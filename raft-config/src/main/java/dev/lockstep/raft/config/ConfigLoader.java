@@ -21,13 +21,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Combines configuration sources. Each is read when it is added, and overrides earlier ones key by
  * key. Keys ignore letter case and the separators {@code . - _}, and may start with {@code
- * lockstep.}.
+ * lockstep.}. An empty string or collection clears a key that an earlier source has set, unless it
+ * comes from the environment.
  *
  * <p>Adding a source throws {@link IllegalArgumentException} if it has an unknown key, or two
  * different values for one key. Not thread-safe.
  */
 public final class ConfigLoader {
     private static final String ENVIRONMENT_PREFIX = "LOCKSTEP_";
+
+    /** These keep an empty value, so that the error names its source. */
+    private static final List<String> REQUIRED =
+            List.of("cluster", "node", "peers", "storage.directory");
 
     /** Kubernetes injects these for each service whose name starts with "lockstep". */
     private static final Pattern SERVICE_LINK =
@@ -36,6 +41,8 @@ public final class ConfigLoader {
                             + "|PORT=(tcp|udp|sctp)://)");
 
     private final Map<KeyName, Setting> settings = new LinkedHashMap<>();
+
+    private final Map<KeyName, Setting> cleared = new LinkedHashMap<>();
 
     ConfigLoader() {}
 
@@ -129,7 +136,8 @@ public final class ConfigLoader {
                 onUnknown.accept(unknown(setting, ENVIRONMENT_PREFIX + nearest));
             }
         }
-        return add(layer);
+        // A variable is often empty by accident.
+        return add(layer, false);
     }
 
     /**
@@ -148,6 +156,9 @@ public final class ConfigLoader {
                                     : groups.computeIfAbsent(key.group(), group -> new TreeMap<>());
                     scope.put(key.name(), setting);
                 });
+        ClearedKeys clearing = clearedFrom(host);
+        clearing.removeDependents();
+        clearing.requireGuards();
         return new HostConfig(new Settings(host), groups);
     }
 
@@ -159,10 +170,21 @@ public final class ConfigLoader {
     public RaftClient.Builder loadClient() {
         Map<String, Setting> byKey = new TreeMap<>();
         settings.forEach((key, setting) -> byKey.put(key.name(), setting));
+        clearedFrom(byKey).removeDependents();
         return ClientConfig.client(new Settings(byKey));
     }
 
+    private ClearedKeys clearedFrom(Map<String, Setting> remaining) {
+        Map<String, Setting> byKey = new TreeMap<>();
+        cleared.forEach((key, setting) -> byKey.put(key.name(), setting));
+        return new ClearedKeys(remaining, byKey);
+    }
+
     private ConfigLoader add(List<Setting> layer) {
+        return add(layer, true);
+    }
+
+    private ConfigLoader add(List<Setting> layer, boolean mayClear) {
         Map<KeyName, Setting> added = new LinkedHashMap<>();
         for (Setting setting : layer) {
             Setting other = added.put(resolve(setting), setting);
@@ -171,7 +193,16 @@ public final class ConfigLoader {
                         other + " and " + setting + " give one key different values; remove one");
             }
         }
-        settings.putAll(added);
+        added.forEach(
+                (key, setting) -> {
+                    boolean overrides = settings.remove(key) != null || cleared.remove(key) != null;
+                    boolean clears =
+                            mayClear
+                                    && overrides
+                                    && !REQUIRED.contains(key.name())
+                                    && "".equals(setting.value());
+                    (clears ? cleared : settings).put(key, setting);
+                });
         return this;
     }
 

@@ -108,12 +108,6 @@ final class Keys {
                     key(
                             "client-server.client-certificates",
                             (b, v) -> b.clientCertificates(bool(v))),
-                    key(
-                            "client-server.token",
-                            (b, v) ->
-                                    b.authorizer(
-                                            ClientConfig.requireToken(
-                                                    Values.token(v, "client-server.token")))),
                     key("client-server.max-connections", (b, v) -> b.maxConnections(integer(v))),
                     key(
                             "client-server.max-connections-per-client",
@@ -142,6 +136,9 @@ final class Keys {
                     key("client.seeds", (b, v) -> b.seeds(list(v))),
                     key("client.timeout", (b, v) -> b.timeout(duration(v))),
                     key("client.token", (b, v) -> b.token(Values.token(v, "client.token"))),
+                    key(
+                            "client.token-file",
+                            (b, v) -> b.tokenSupplier(ClientConfig.tokenFile(Values.path(v)))),
                     key("client.plaintext", (b, v) -> b.plaintext(bool(v))));
 
     /** Keys that are read by name because they have no setter of their own. */
@@ -156,6 +153,8 @@ final class Keys {
                     "transport.max-backoff",
                     "transport.plaintext",
                     "backup.directory",
+                    "client-server.token",
+                    "client-server.previous-token",
                     "admin.listen",
                     "admin.advertise",
                     "admin.allowed-hosts",

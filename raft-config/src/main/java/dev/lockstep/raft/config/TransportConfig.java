@@ -49,7 +49,7 @@ record TransportConfig(NettyOptions options, @Nullable TlsOptions tls) {
         return new TransportConfig(options, settings.apply(Keys.TLS, credentials(settings)));
     }
 
-    /** A later source cannot remove a key, so it turns TLS off by emptying every file's name. */
+    /** The environment cannot clear a key, so it turns TLS off by emptying every file's name. */
     private static boolean filesAreCleared(Settings settings) {
         List<String> files =
                 Stream.of("tls.certificate", "tls.key", "tls.trusted", KEY_STORE, TRUST_STORE)

@@ -2,6 +2,7 @@ package dev.lockstep.raft.spring;
 
 import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.config.HostConfig;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -20,9 +21,14 @@ final class ClientConfiguration {
     private static final Logger LOG = LoggerFactory.getLogger(ClientConfiguration.class);
 
     @Bean
-    RaftClient lockstepClient(ConfigurableEnvironment environment) {
+    RaftClient lockstepClient(
+            ConfigurableEnvironment environment, List<RaftClientCustomizer> customizers) {
         LOG.info("lockstep.client.seeds is set: running as a remote client, not as a member");
-        return new EnvironmentSettings(environment).addTo(HostConfig.loader()).loadClient().build();
+        EnvironmentSettings settings = new EnvironmentSettings(environment);
+        SingleNode.rejectEmpty(settings, "client.seeds");
+        RaftClient.Builder builder = settings.addTo(HostConfig.loader()).loadClient();
+        customizers.forEach(customizer -> customizer.customize(builder));
+        return builder.build();
     }
 
     @Bean

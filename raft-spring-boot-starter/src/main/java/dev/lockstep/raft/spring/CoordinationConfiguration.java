@@ -37,7 +37,9 @@ final class CoordinationConfiguration {
                         .orElse(Coordination.DEFAULT_GROUP);
         Coordination.Builder builder = Coordination.builder().group(group);
         binder.bind("lockstep.coordination.lease-ttl", Duration.class).ifBound(builder::leaseTtl);
-        binder.bind("lockstep.coordination.client-name", String.class).ifBound(builder::clientName);
+        binder.bind("lockstep.coordination.client-name", String.class)
+                .map(name -> name.isEmpty() ? null : name)
+                .ifBound(builder::clientName);
         binder.bind("lockstep.coordination.stale-after", Duration.class)
                 .ifBound(builder::staleAfter);
         if (host.isEmpty()) {

@@ -39,12 +39,17 @@ final class EnvironmentSettings {
             Pattern.compile(
                     "lockstep(cluster|node|peer|witness|seed|storagedirectory|transport|tls|admin|client|autopilot).*");
 
+    /** What a node ignores once its peers are cleared. */
+    private static final Pattern PEER_KEY =
+            Pattern.compile("lockstep(witness|transport|tls|autopilot).*");
+
     private static final Logger LOG = LoggerFactory.getLogger(EnvironmentSettings.class);
     private static final Pattern DATA_SIZE = Pattern.compile("(?i)^\\s*([\\d.]+\\s*[KMGT])B\\s*$");
 
     private final ConfigurableEnvironment environment;
 
     private final boolean temporary;
+    private final boolean peersCleared;
 
     /** Lowest precedence first, which is the loader's order. */
     private final List<PropertyLayer> layers = new ArrayList<>();
@@ -55,6 +60,7 @@ final class EnvironmentSettings {
         for (PropertySource<?> source : environment.getPropertySources()) {
             PropertyLayer.of(source).forEach(layer -> layers.add(0, layer));
         }
+        peersCleared = isCleared("peers");
     }
 
     static boolean isTemporary(Environment environment) {
@@ -65,16 +71,58 @@ final class EnvironmentSettings {
         return temporary;
     }
 
-    /** Returns whether a key is set in any spelling, even to an empty value. */
+    /** Applies the loader's rule: a literal empty value clears what a lower source has set. */
+    private boolean isCleared(String key) {
+        boolean set = false;
+        boolean cleared = false;
+        for (PropertyLayer layer : layers) {
+            String text = valueIn(layer, key).orElse(null);
+            if (text != null) {
+                cleared =
+                        set
+                                && text.isEmpty()
+                                && !(layer.source() instanceof SystemEnvironmentPropertySource);
+                set = true;
+            }
+        }
+        return cleared;
+    }
+
+    /** Returns the name of the source that gives a key an empty value without clearing it. */
+    Optional<String> emptiedBy(String key) {
+        String source = null;
+        for (PropertyLayer layer : layers) {
+            String text = valueIn(layer, key).orElse(null);
+            if (text != null) {
+                source =
+                        environment.resolvePlaceholders(text).isBlank()
+                                ? layer.source().getName()
+                                : null;
+            }
+        }
+        return has(key) ? Optional.ofNullable(source) : Optional.empty();
+    }
+
+    private static Optional<String> valueIn(PropertyLayer layer, String key) {
+        return layer.values().entrySet().stream()
+                .filter(entry -> spells(entry.getKey(), key))
+                .map(Map.Entry::getValue)
+                .findFirst();
+    }
+
+    /** Returns whether a key is set in any spelling, and not cleared. */
     boolean has(String key) {
         return !isIgnored("lockstep." + key)
+                && !isCleared(key)
                 && (environment.containsProperty("lockstep." + key)
                         || names().anyMatch(name -> spells(name, key)));
     }
 
     /** Returns the names, as they were written, of the settings that start with a key. */
     List<String> startingWith(String key) {
-        return names().filter(name -> fold(name).startsWith(fold("lockstep." + key))).toList();
+        return names().filter(name -> fold(name).startsWith(fold("lockstep." + key)))
+                .filter(name -> !isCleared(name.substring("lockstep".length())))
+                .toList();
     }
 
     /**
@@ -114,7 +162,7 @@ final class EnvironmentSettings {
                     .equals(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME)) {
                 values.forEach((key, text) -> addSystemProperty(loader, key, text));
             } else {
-                Map<String, LazyValue> layer = new TreeMap<>();
+                Map<String, Object> layer = new TreeMap<>();
                 values.forEach((key, text) -> layer.put(key, lazy(key, text)));
                 loader.map(layer, source.getName());
             }
@@ -131,7 +179,11 @@ final class EnvironmentSettings {
         }
     }
 
-    private LazyValue lazy(String key, String text) {
+    /** Only a literal empty value clears a key, not a placeholder that resolves to nothing. */
+    private Object lazy(String key, String text) {
+        if (text.isEmpty()) {
+            return text;
+        }
         return new LazyValue(
                 SingletonSupplier.of(
                         () -> convert(key, environment.resolveRequiredPlaceholders(text))));
@@ -146,6 +198,7 @@ final class EnvironmentSettings {
 
     private boolean isIgnored(String name) {
         return STARTER_KEYS.stream().anyMatch(key -> spells(name, key))
+                || (peersCleared && PEER_KEY.matcher(fold(name)).matches())
                 || (temporary && DEPLOYMENT_KEY.matcher(fold(name)).matches());
     }
 

@@ -58,9 +58,7 @@ record HealthReport(String status, Map<String, Object> details) {
     /** Any linearizable read proves that the client reaches a quorum. */
     private static HealthReport ofClient(Coordination coordination) {
         try {
-            coordination
-                    .map("health")
-                    .getAsync("probe")
+            QuorumProbe.send(coordination)
                     .orTimeout(PROBE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .join();
             return new HealthReport("UP", Map.of());

@@ -1,7 +1,6 @@
 package dev.lockstep.raft.spring;
 
 import dev.lockstep.raft.model.Fault;
-import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
@@ -12,29 +11,56 @@ import org.springframework.context.ApplicationListener;
 /**
  * Fails the application's liveness probe after a JVM error has stopped the host, because only a
  * restart clears that fault. Starts when the application is ready: before that, Spring Boot would
- * overwrite the state.
+ * overwrite the state. Polls, because groups come and go, and a host with a full heap may notify
+ * nobody.
  */
-final class LivenessReporter implements ApplicationListener<ApplicationReadyEvent> {
+final class LivenessReporter implements ApplicationListener<ApplicationReadyEvent>, AutoCloseable {
+    /** The shortest period of a Kubernetes probe. */
+    private static final long POLL_MILLIS = 1000;
+
+    private final Thread thread = new Thread(this::watch, "spring-lockstep-liveness");
     private final RaftHost host;
     private final ApplicationEventPublisher publisher;
 
     LivenessReporter(RaftHost host, ApplicationEventPublisher publisher) {
         this.host = host;
         this.publisher = publisher;
+        thread.setDaemon(true);
     }
 
     @Override
-    public void onApplicationEvent(ApplicationReadyEvent event) {
-        for (RaftGroup group : host.groups()) {
-            var unused = group.stopped().whenComplete((result, failure) -> report());
+    public synchronized void onApplicationEvent(ApplicationReadyEvent event) {
+        if (thread.getState() == Thread.State.NEW) {
+            thread.start();
         }
-        report();
     }
 
-    private void report() {
-        String code = Fault.Code.JVM_ERROR.name();
-        if (host.health().notLive().stream().anyMatch(reason -> reason.contains(code))) {
-            AvailabilityChangeEvent.publish(publisher, host, LivenessState.BROKEN);
+    private void watch() {
+        try {
+            while (!report()) {
+                Thread.sleep(POLL_MILLIS);
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
         }
+    }
+
+    private boolean report() {
+        try {
+            String code = Fault.Code.JVM_ERROR.name();
+            boolean broken =
+                    host.health().notLive().stream().anyMatch(reason -> reason.contains(code));
+            if (broken) {
+                AvailabilityChangeEvent.publish(publisher, host, LivenessState.BROKEN);
+            }
+            return broken;
+        } catch (OutOfMemoryError retriedAtNextPoll) {
+            return false;
+        }
+    }
+
+    @Override
+    public void close() {
+        thread.interrupt();
     }
 }

@@ -35,6 +35,11 @@ public final class LockstepAutoConfiguration {
         return new AotBeanSelector(environment);
     }
 
+    @Bean
+    KeepAlive lockstepKeepAlive(ConfigurableEnvironment environment) {
+        return new KeepAlive(environment);
+    }
+
     /** An executor that is set to finish its tasks does so only when it is destroyed. */
     @Bean
     SmartInitializingSingleton lockstepClosesAfterExecutors(ConfigurableListableBeanFactory beans) {

@@ -73,12 +73,12 @@ final class ShutdownWatchdog
     }
 
     private boolean groupAnswers() throws InterruptedException {
-        Future<?> read = coordination.map("health").getAsync("probe");
+        Future<?> read = QuorumProbe.send(coordination);
         try {
             read.get(OUTAGE_NANOS, TimeUnit.NANOSECONDS);
             return true;
         } catch (ExecutionException e) {
-            // A client that may not read this map has still reached the cluster.
+            // A client that may not read has still reached the cluster.
             return e.getCause() instanceof NotDone notDone
                     && notDone.reason() == NotDone.Reason.REFUSED;
         } catch (TimeoutException e) {

@@ -50,12 +50,17 @@ final class SingleNode {
             rejectMisspelledAddresses(settings);
             Path directory =
                     settings.isTemporary() ? temporaryDirectory() : Path.of(DEFAULT_DIRECTORY);
-            loader.map(Map.of("cluster", "local", "storage.directory", directory));
+            settings.addTo(loader);
+            if (!settings.has("cluster")) {
+                loader.map(Map.of("cluster", "local"));
+            }
+            if (!settings.has("storage.directory")) {
+                loader.map(Map.of("storage.directory", directory));
+            }
             // The loader requires an address. NoNetwork does not use it.
-            return settings.addTo(loader)
-                    .map(Map.of("node", ID, "peers", ID + "=127.0.0.1:1"))
-                    .load();
+            return loader.map(Map.of("node", ID, "peers", ID + "=127.0.0.1:1")).load();
         }
+        rejectEmpty(settings, "peers");
         HostConfig config = settings.addTo(loader).load();
         if (config.node().value().equals(ID)) {
             throw new IllegalArgumentException(
@@ -64,6 +69,20 @@ final class SingleNode {
                             + " is reserved for a host without peers; choose another name");
         }
         return config;
+    }
+
+    /** Refuses a list of addresses that may be empty by accident. */
+    static void rejectEmpty(EnvironmentSettings settings, String key) {
+        String source = settings.emptiedBy(key).orElse(null);
+        if (source != null) {
+            throw new IllegalArgumentException(
+                    "'lockstep."
+                            + key
+                            + "' ("
+                            + source
+                            + ") is empty, perhaps because a variable is not set. List the addresses."
+                            + " For a single local node, remove the key or override it with [] in a profile");
+        }
     }
 
     private static Path temporaryDirectory() {

@@ -24,6 +24,7 @@ class ClientServerCustomizerTest {
         Applications.in(directory)
                 .withPropertyValues(
                         "lockstep.client-server.listen=127.0.0.1:0",
+                        "lockstep.client-server.previous-token=old",
                         "lockstep.client-server.token=right")
                 .withBean(
                         "first",
@@ -36,6 +37,7 @@ class ClientServerCustomizerTest {
                 .run(
                         context -> {
                             String seed = context.getBean(ClientServer.class).address();
+                            use(seed, "old", c -> assertThat(c.map("m").get("k")).isEmpty());
                             use(seed, "right", c -> assertThat(c.map("m").get("k")).isEmpty());
                             assertThatThrownBy(() -> use(seed, "wrong", c -> c.map("m").get("k")))
                                     .hasMessageContaining("not authorized");

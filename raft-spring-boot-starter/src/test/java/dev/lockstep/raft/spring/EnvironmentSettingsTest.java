@@ -202,6 +202,26 @@ class EnvironmentSettingsTest {
     }
 
     @Test
+    void profileClearsPeersWithTheirSettings() {
+        override("a", "lockstep.tls.key-store", "${UNSET}");
+        override("b", "lockstep.client.seeds", "127.0.0.1:9");
+        override("c", "lockstep.client.seeds", "");
+        override("d", "lockstep.cluster", "");
+        override("e", "lockstep.peers", "");
+        assertThat(new PropertyCondition.Member().holds(environment)).isTrue();
+        assertThat(load().node().value()).isEqualTo("single-node");
+        assertThat(load().tls()).isEmpty();
+    }
+
+    @Test
+    void emptyVariableDoesNotClearPeers() {
+        environment
+                .getPropertySources()
+                .addFirst(new SystemEnvironmentPropertySource("env", Map.of("LOCKSTEP_PEERS", "")));
+        assertThatThrownBy(this::load).hasMessageContaining("For a single local node");
+    }
+
+    @Test
     void memberCannotTakeTheNameOfTheSingleNode() {
         override("a", "lockstep.node", "single-node");
         override("b", "lockstep.peers", "single-node=127.0.0.1:9");

@@ -3,6 +3,7 @@ package dev.lockstep.raft.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
@@ -23,7 +24,6 @@ class LivenessReporterTest {
     void jvmErrorBreaksLiveness(@TempDir Path directory) {
         Applications.in(directory)
                 .withPropertyValues("lockstep.coordination.enabled=false")
-                .withBean("full", FullHeap.class)
                 .run(context -> assertBreaks(context.getSourceApplicationContext()));
     }
 
@@ -40,7 +40,10 @@ class LivenessReporterTest {
                         new SpringApplication(), new String[0], context, Duration.ZERO));
         assertThat(state).isNotDone();
 
-        var unused = context.getBean(RaftGroups.class).get("full").propose(Payload.of("x"));
+        var unused =
+                context.getBean(RaftHost.class)
+                        .open("later", new FullHeap())
+                        .propose(Payload.of("x"));
 
         assertThat(state).succeedsWithin(Duration.ofMinutes(1)).isEqualTo(LivenessState.BROKEN);
     }

@@ -69,10 +69,12 @@ public final class ClientRuntime {
     private final Set<Address> referrals = new LinkedHashSet<>();
     private final Map<Address, List<Address>> alternatives = new HashMap<>();
     private final Ticker ticker;
+    private String token;
     private boolean stopped;
 
     public ClientRuntime(ClientSettings settings, @Nullable Executor executor) {
         this.settings = settings;
+        token = settings.hello().token();
         loop = new NetworkLoop("lockstep-client", settings.tls());
         callbacks = new CallbackThread(loop, executor);
         ticker = new Ticker(loop::after, this::tick);
@@ -81,6 +83,22 @@ public final class ClientRuntime {
 
     public GroupClient group(GroupId id) {
         return new RemoteGroup(id, this, false, null);
+    }
+
+    /** Replaces the token for all later calls, from any thread. */
+    public synchronized void renewToken(String renewed) {
+        if (!closed) {
+            loop.execute(() -> present(renewed));
+        }
+    }
+
+    private void present(String renewed) {
+        if (!renewed.equals(token)) {
+            token = renewed;
+            allConnections().stream()
+                    .filter(each -> !each.isClosed())
+                    .forEach(each -> each.renewToken(renewed));
+        }
     }
 
     ClientSettings settings() {
@@ -286,6 +304,7 @@ public final class ClientRuntime {
                             loop,
                             this::referred,
                             others -> resolved(address, others));
+            connection.renewToken(token);
             open.put(address, connection);
             lookups.execute(connection::open);
         }

@@ -63,6 +63,11 @@ final class Connection extends FrameHandler {
     private final Map<Long, Pending> pending = new LinkedHashMap<>();
     private final Map<Long, Request> beforeHandshake = new LinkedHashMap<>();
     private Response.@Nullable Welcome welcome;
+    private @Nullable String renewedToken;
+
+    /** The ID of the latest renewal of the token until the host confirms it, otherwise 0. */
+    private long renewalId;
+
     private boolean ready;
     private boolean closed;
     private long lastId;
@@ -202,6 +207,32 @@ final class Connection extends FrameHandler {
         return id;
     }
 
+    /** Presents another token, ahead of all later requests. */
+    void renewToken(String token) {
+        renewedToken = token;
+        if (ready) {
+            renewalId = ++lastId;
+            write(renewalId, new Request.Hello(MIN_VERSION, token));
+        } else if (welcome != null) {
+            close("the token was renewed during the handshake");
+        }
+    }
+
+    /**
+     * A host that answers a later request first has ignored the renewal, as releases up to 0.4 do.
+     * Commands in flight are still answered here, and all else moves to a new connection.
+     */
+    private void checkRenewal(long answeredId) {
+        if (renewalId == 0 || answeredId < renewalId) {
+            return;
+        }
+        boolean ignored = answeredId > renewalId;
+        renewalId = 0;
+        if (ignored) {
+            fail(failure("a renewed token needs a new connection"), each -> !each.unrepeatable);
+        }
+    }
+
     /** Stops waiting for a response. */
     void withdraw(long id, boolean cancelOnHost) {
         pending.remove(id);
@@ -249,6 +280,7 @@ final class Connection extends FrameHandler {
         recordProgress();
         Response response = Response.read(body);
         if (ready) {
+            checkRenewal(id);
             Pending request = pending.remove(id);
             if (request != null) {
                 request.handler.accept(response);
@@ -302,7 +334,8 @@ final class Connection extends FrameHandler {
             welcome = host;
             int version = Math.min(settings.hello().version(), host.maxVersion());
             useVersion(version);
-            write(0, new Request.Hello(version, settings.hello().token()));
+            String token = renewedToken == null ? settings.hello().token() : renewedToken;
+            write(0, new Request.Hello(version, token));
         }
     }
 

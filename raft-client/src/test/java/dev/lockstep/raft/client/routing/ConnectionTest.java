@@ -78,6 +78,32 @@ class ConnectionTest {
         assertThat(connection.isClosed()).isFalse();
     }
 
+    private void answer(long id) {
+        channel.writeInbound(Unpooled.buffer().writeBytes(Frames.frame(id, new Response.Done())));
+    }
+
+    @Test
+    void confirmedRenewalKeepsTheConnection() {
+        connection.renewToken("new");
+        long later = connection.send(new Request.Ping(), responses::add);
+        for (long id = 1; id <= later; id++) {
+            answer(id);
+        }
+        assertThat(connection.isClosed()).isFalse();
+    }
+
+    @Test
+    void ignoredRenewalEndsTheConnectionAfterItsCommands() {
+        long command = connection.send(new Request.Propose("g", 1, Payload.EMPTY), responses::add);
+        connection.renewToken("new");
+        answer(connection.send(new Request.Ping(), responses::add));
+        assertThat(connection.isClosed()).isTrue();
+        responses.clear();
+        answer(command);
+        assertThat(responses).containsExactly(new Response.Done());
+        assertThat(channel.isOpen()).isFalse();
+    }
+
     private long sendCommandAndPause() {
         long id = connection.send(new Request.Propose("g", 1, Payload.EMPTY), responses::add);
         connection.tick(6000);

@@ -1,0 +1,54 @@
+package dev.lockstep.raft.config;
+
+import static dev.lockstep.raft.config.ConfigLoaderTest.minimal;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class ClearedKeysTest {
+    @Test
+    void everyOptionalKeyCanBeCleared() {
+        var required = minimal().load().settings().byKey().keySet();
+        for (String key : Keys.ALL) {
+            if (!required.contains(key)) {
+                ConfigLoader loader =
+                        minimal()
+                                .map(Map.of(key, "x"))
+                                .map(Map.of(key, ""))
+                                .map(Map.of(key, List.of()));
+                assertThat(loader.load().settings().has(key)).as(key).isFalse();
+            }
+        }
+    }
+
+    @Test
+    void emptyVariableClearsNothing() {
+        ConfigLoader loader =
+                minimal().map(Map.of("zone", "a")).environment(Map.of("LOCKSTEP_ZONE", ""));
+        assertThatThrownBy(loader::load).hasMessageContaining("LOCKSTEP_ZONE");
+    }
+
+    @Test
+    void tokenIsClearedOnlyOnLoopbackOrWithItsPort() {
+        ConfigLoader loader =
+                minimal()
+                        .map(
+                                Map.of(
+                                        "client-server",
+                                        Map.of(
+                                                "listen",
+                                                "0.0.0.0:0",
+                                                "token",
+                                                "t",
+                                                "plaintext",
+                                                true)))
+                        .map(Map.of("client-server.token", ""));
+        assertThatThrownBy(loader::load).hasMessageContaining("without that guard");
+        assertThat(loader.map(Map.of("client-server.listen", "127.0.0.1:0")).load().clientServer())
+                .isPresent();
+        assertThat(loader.map(Map.of("client-server.listen", "")).load().clientServer()).isEmpty();
+    }
+}
