@@ -196,6 +196,23 @@ class CoordinationCommandsTest {
     }
 
     @Test
+    void oneLockIsRevokedByItsToken() throws IOException {
+        start("n1");
+        var kept = coordination.lock("job").acquireAsync().join();
+        var permit = coordination.semaphore("job", 2).acquireAsync(1).join();
+        String revoke = "locks revoke job " + permit.token();
+        Run.of(Map.of("LOCKSTEPCTL_ENDPOINTS", endpoint("n1")), revoke + " --yes");
+        SOON.until(() -> audit.toString().contains("refused with 401"));
+        answering("no\n", revoke).fails(3, "not confirmed");
+        run("locks revoke --yes other " + permit.token()).fails(3, "no holder");
+        assertThat(permit.isHeld()).isTrue();
+        answering("yes\n", revoke).prints("has released 'job'");
+        assertThat(permit.isHeld()).isFalse();
+        run(revoke + " --yes").fails(3, "no holder");
+        assertThat(kept.isHeld()).isTrue();
+    }
+
+    @Test
     void leasesAreRevokedByTheOwnerThatResourcesShows() throws IOException {
         start("n1");
         long first = grantTo("greedy");

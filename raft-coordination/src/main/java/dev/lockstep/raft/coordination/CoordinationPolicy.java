@@ -80,6 +80,9 @@ public final class CoordinationPolicy implements AccessPolicy {
             return true;
         }
         List<Right> needed = RequiredRights.ofQuery(query);
+        if (List.of(Right.OWN_LEASES).equals(needed) && hasAll(FORCED_REVOCATION)) {
+            return true; // revoking a lock reads the grants of its lease
+        }
         return needed != null && hasAll(needed);
     }
 
@@ -195,7 +198,8 @@ public final class CoordinationPolicy implements AccessPolicy {
 
         /**
          * Allows revoking any lease, which frees its locks and deletes its keys in every map.
-         * {@link Inspector#forceRevokeLease} also needs {@link #inspect}.
+         * {@link Inspector#forceRevokeLease} and {@link Inspector#revokeLock} also need {@link
+         * #inspect}.
          */
         public Builder revokeLeases() {
             return add(Right.REVOCATION);

@@ -13,11 +13,13 @@ import dev.lockstep.raft.coordination.state.data.CounterTable;
 import dev.lockstep.raft.coordination.state.data.LatchTable;
 import dev.lockstep.raft.coordination.state.lease.LeaseTable;
 import dev.lockstep.raft.coordination.state.structure.Wire;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.node.HistoryPinning;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -28,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lists the locks, leases, maps, latches and atomic longs of a coordination group, revokes leases,
- * and deletes latches and atomic longs. Thread-safe, and needs no closing.
+ * Lists the locks, leases, maps, latches and atomic longs of a coordination group, revokes locks
+ * and leases, and deletes latches and atomic longs. Thread-safe, and needs no closing.
  *
  * <p>Reads are linearizable. A limit is between 1 and 1,000, and a page ends early at about 256
  * KiB. Futures fail like those of {@link GroupClient}, and complete on its threads, which dependent
@@ -173,6 +175,35 @@ public final class Inspector {
             String prefix, String after, int limit) {
         return toDelete("atomic longs", atomicLongs(prefix, after, limit))
                 .thenCompose(page -> deleteAll(page, each -> deleteAtomicLong(each.name())));
+    }
+
+    /**
+     * Tells one holder's client to give up a lock, a leadership or permits. That client reports the
+     * loss and releases, and keeps its lease and its other locks. A client that is cut off does so
+     * when it returns, unless its lease expires first. A client before 0.5.0 ignores the request;
+     * use {@link #revokeLease} for it.
+     *
+     * @param token the holder's fencing token, so that a later holder is never affected
+     * @return a future that completes, once the request is committed, with whether the token held
+     *     the lock. {@link #lock} shows when it has passed on
+     */
+    public CompletableFuture<Boolean> revokeLock(LockKind kind, String name, long token) {
+        if (token <= 0) {
+            throw new IllegalArgumentException("a fencing token must be positive: " + token);
+        }
+        GroupClient pinned = HistoryPinning.pin(group); // another history repeats lease IDs
+        CompletableFuture<Optional<LockInfo>> found = of(pinned).lock(kind, name);
+        AUDIT.info(
+                "This process requests the revocation of {} {} with token {} in group {}",
+                kind,
+                LogText.escape(name),
+                token,
+                group.id());
+        return found.thenCompose(
+                lock ->
+                        lock.isEmpty()
+                                ? CompletableFuture.completedFuture(false)
+                                : new LockRevocation(pinned, token).revoke(lock.get()));
     }
 
     /**

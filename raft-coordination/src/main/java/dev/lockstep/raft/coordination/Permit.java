@@ -19,8 +19,8 @@ public interface Permit extends AutoCloseable {
     boolean isHeld();
 
     /**
-     * Returns a future that completes if the lease is lost, or the client closed, before this
-     * permit is released.
+     * Returns a future that completes if this permit is lost before it is released: its lease ends,
+     * the client closes, an operator revokes it, or its maximum hold time passes.
      */
     CompletableFuture<Void> lost();
 

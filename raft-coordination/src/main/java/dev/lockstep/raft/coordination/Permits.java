@@ -18,16 +18,44 @@ final class Permits {
     private final Connection connection;
     private final Acquisitions acquisitions;
     private final CoordinationMetrics metrics;
+    private final @Nullable Duration maxHoldTime;
 
     Permits(Connection connection, Acquisitions acquisitions, CoordinationMetrics metrics) {
+        this(connection, acquisitions, metrics, null);
+    }
+
+    private Permits(
+            Connection connection,
+            Acquisitions acquisitions,
+            CoordinationMetrics metrics,
+            @Nullable Duration maxHoldTime) {
+        this.maxHoldTime = maxHoldTime;
         this.metrics = metrics;
         this.connection = connection;
         this.acquisitions = acquisitions;
     }
 
+    /** Returns a view whose acquisitions are lost after they have been held for this long. */
+    Permits limitedTo(Duration limit) {
+        return new Permits(connection, acquisitions, metrics, checkMaxHoldTime(limit));
+    }
+
+    static Duration checkMaxHoldTime(Duration limit) {
+        Objects.requireNonNull(limit, "maxHoldTime");
+        if (limit.compareTo(Duration.ofMillis(1)) < 0
+                || limit.compareTo(Duration.ofDays(365)) > 0) {
+            throw new IllegalArgumentException(
+                    "maxHoldTime must be between 1 ms and 365 days: " + limit);
+        }
+        return limit;
+    }
+
     Handle start(PermitRequest request, @Nullable Duration timeout) {
         Acquisition acquisition = acquisitions.start(request, timeout);
         metrics.measure(acquisition);
+        if (maxHoldTime != null) {
+            acquisitions.limitHold(acquisition, maxHoldTime);
+        }
         return new Handle(acquisition);
     }
 
@@ -92,6 +120,14 @@ final class Permits {
 
         CompletableFuture<Void> ended() {
             return acquisition.ended();
+        }
+
+        void revoke(String reason) {
+            acquisitions.revoke(acquisition, reason);
+        }
+
+        String lossReason() {
+            return acquisition.lossReason();
         }
 
         void abandon() {

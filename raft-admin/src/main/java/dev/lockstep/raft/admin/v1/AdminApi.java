@@ -18,6 +18,7 @@ import dev.lockstep.raft.admin.api.OptionsInfo;
 import dev.lockstep.raft.admin.api.OptionsRequest;
 import dev.lockstep.raft.admin.api.ResetRequest;
 import dev.lockstep.raft.admin.api.ResourcesInfo;
+import dev.lockstep.raft.admin.api.RevokeLockRequest;
 import dev.lockstep.raft.admin.api.RevokeRequest;
 import dev.lockstep.raft.admin.api.SnapshotRequest;
 import dev.lockstep.raft.admin.api.TransferRequest;
@@ -88,6 +89,7 @@ public final class AdminApi implements AutoCloseable {
                     OptionsRequest.PATH,
                     "/v1/backup",
                     "/v1/leases/revoke",
+                    "/v1/locks/revoke",
                     "/v1/latches/delete",
                     "/v1/atomic-longs/list",
                     "/v1/atomic-longs/delete",
@@ -218,6 +220,8 @@ public final class AdminApi implements AutoCloseable {
                             case "/v1/drain" -> moveLeaders(json, host::drain);
                             case "/v1/resume" -> moveLeaders(json, this::resume);
                             case "/v1/balance" -> moveLeaders(json, host::balanceLeaders);
+                            case "/v1/locks/revoke" ->
+                                    coordination.revokeLock(parse(json, RevokeLockRequest.class));
                             case "/v1/leases/revoke" ->
                                     coordination.revoke(parse(json, RevokeRequest.class));
                             case "/v1/latches/delete" ->

@@ -5,6 +5,7 @@ import dev.lockstep.raft.admin.api.CoordinationGroups;
 import dev.lockstep.raft.admin.api.DeleteRequest;
 import dev.lockstep.raft.admin.api.KeyPageRequest;
 import dev.lockstep.raft.admin.api.KeyRequest;
+import dev.lockstep.raft.admin.api.RevokeLockRequest;
 import dev.lockstep.raft.admin.api.RevokeRequest;
 import dev.lockstep.raft.admin.api.WatchRequest;
 import dev.lockstep.raft.node.RaftGroup;
@@ -82,6 +83,10 @@ final class CoordinationApi implements AutoCloseable {
 
     CompletableFuture<?> deleteAtomicLongs(DeleteRequest request) {
         return inspect(request.group()).thenCompose(group -> group.deleteAtomicLongs(request));
+    }
+
+    CompletableFuture<?> revokeLock(RevokeLockRequest request) {
+        return inspect(request.group()).thenCompose(group -> group.revokeLock(request));
     }
 
     CompletableFuture<?> revoke(RevokeRequest request) {

@@ -8,6 +8,8 @@ import dev.lockstep.raft.admin.api.LatchPage;
 import dev.lockstep.raft.admin.api.LeasePage;
 import dev.lockstep.raft.admin.api.LockPage;
 import dev.lockstep.raft.admin.api.MapPage;
+import dev.lockstep.raft.admin.api.RevokeLockRequest;
+import dev.lockstep.raft.admin.api.RevokeLockResult;
 import dev.lockstep.raft.admin.api.RevokeRequest;
 import dev.lockstep.raft.admin.api.RevokeResult;
 import dev.lockstep.raft.coordination.Inspector;
@@ -256,6 +258,59 @@ final class GroupInspection {
                                                                 request.force() || !existed,
                                                                 lease),
                                                 executor));
+    }
+
+    /** Tokens are unique in a group, so the token also selects the kind. */
+    CompletableFuture<RevokeLockResult> revokeLock(RevokeLockRequest request) {
+        String name = Parameters.required("name", request.name());
+        long token = Parameters.decimal("token", Parameters.required("token", request.token()));
+        return named(List.of(LockKind.values()), name, new ArrayList<>())
+                .thenCompose(page -> revokeHolder(page, name, token));
+    }
+
+    private CompletableFuture<RevokeLockResult> revokeHolder(
+            LockPage page, String name, long token) {
+        for (LockPage.Lock lock : page.locks()) {
+            for (LockPage.Participant holder : lock.holders()) {
+                if (Long.toString(token).equals(holder.token())) {
+                    LockKind kind = kind(lock.kind());
+                    return inspector
+                            .revokeLock(kind, name, token)
+                            .thenCompose(held -> awaitRelease(kind, name, token, 1))
+                            .thenApply(
+                                    released ->
+                                            new RevokeLockResult(
+                                                    group, lock.kind(), holder, released));
+                }
+            }
+        }
+        throw ApiException.notDone(
+                404,
+                "NO_SUCH_HOLDER",
+                "'"
+                        + name
+                        + "' lists no holder with token "
+                        + token
+                        + "; it was released, or the name or token is wrong",
+                null);
+    }
+
+    /** Doubles the delay, up to the time of one read in total. A failed read confirms nothing. */
+    private CompletableFuture<Boolean> awaitRelease(
+            LockKind kind, String name, long token, long delayMillis) {
+        if (2 * delayMillis > TimeUnit.SECONDS.toMillis(READ_SECONDS)) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return new CompletableFuture<Boolean>()
+                .completeOnTimeout(true, delayMillis, TimeUnit.MILLISECONDS)
+                .thenComposeAsync(due -> read(() -> inspector.lock(kind, name)), executor)
+                .thenApply(lock -> lock.map(LockInfo::holders).orElse(List.of()))
+                .thenCompose(
+                        holders ->
+                                holders.stream().anyMatch(each -> each.token() == token)
+                                        ? awaitRelease(kind, name, token, 2 * delayMillis)
+                                        : CompletableFuture.completedFuture(true))
+                .exceptionally(failure -> false);
     }
 
     private CompletableFuture<LeasePage.Lease> lease(long id) {

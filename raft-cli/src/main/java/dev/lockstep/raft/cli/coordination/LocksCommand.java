@@ -3,10 +3,13 @@ package dev.lockstep.raft.cli.coordination;
 import static dev.lockstep.raft.cli.coordination.CoordinationGroup.parameter;
 
 import dev.lockstep.raft.admin.api.LockPage;
+import dev.lockstep.raft.admin.api.RevokeLockRequest;
+import dev.lockstep.raft.admin.api.RevokeLockResult;
 import dev.lockstep.raft.cli.console.CommandException;
 import dev.lockstep.raft.cli.console.Exit;
 import dev.lockstep.raft.cli.console.Output;
 import dev.lockstep.raft.cli.remote.Connection;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -20,7 +23,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code locks} commands. */
 @Command(
         name = "locks",
-        description = "Shows who holds and who waits for locks, semaphores and elections.",
+        description = "Shows and revokes the holders of locks, semaphores and elections.",
         synopsisSubcommandLabel = "COMMAND")
 public final class LocksCommand {
     private static final String KINDS = "lock, read-write-lock, semaphore or election";
@@ -116,6 +119,43 @@ public final class LocksCommand {
             }
         }
         output.json(page);
+    }
+
+    @Command(description = "Takes one from its holder, which keeps its lease and its other locks.")
+    void revoke(
+            @Parameters(index = "0", paramLabel = "NAME", description = "Its name.") String name,
+            @Parameters(
+                            index = "1",
+                            paramLabel = "TOKEN",
+                            description = "The holder's fencing token.")
+                    long token,
+            @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes,
+            @Mixin CoordinationGroup.Selection selection)
+            throws IOException {
+        CoordinationGroup group = selection.open(connection);
+        String subject = "'" + name + "' (token " + token + ")";
+        if (!yes) {
+            output.confirm(subject + " passes on, although its holder may still be working.");
+        }
+        RevokeLockResult result =
+                group.change(
+                        "/v1/locks/revoke",
+                        new RevokeLockRequest(group.name, name, Long.toString(token)),
+                        RevokeLockResult.class);
+        String client = LeasesCommand.client(result.holder().client());
+        if (!result.released()) {
+            throw new CommandException(
+                    Exit.UNKNOWN,
+                    client
+                            + " has yet to release "
+                            + subject
+                            + "; the request stays in force. If that client is older than 0.5.0, run: lockstep leases revoke "
+                            + result.holder().lease()
+                            + " -g "
+                            + group.name);
+        }
+        output.text(client + " has released " + subject);
+        output.json(result);
     }
 
     private static String kindParameter(@Nullable String kind) {

@@ -13,6 +13,7 @@ import dev.lockstep.raft.coordination.state.lease.LeaseTable;
 import dev.lockstep.raft.coordination.state.lease.PermitQueue;
 import dev.lockstep.raft.coordination.state.lease.PermitRequest;
 import dev.lockstep.raft.coordination.state.lease.PermitTable;
+import dev.lockstep.raft.coordination.state.lease.RevocationNotice;
 import dev.lockstep.raft.coordination.state.structure.Right;
 import dev.lockstep.raft.coordination.state.structure.Wire;
 import dev.lockstep.raft.model.Payload;
@@ -37,6 +38,9 @@ public final class RequiredRights {
     private RequiredRights() {}
 
     public static @Nullable List<Right> ofCommand(Payload command) {
+        if (RevocationNotice.ofCommand(command) != null) {
+            return List.of(Right.REVOCATION);
+        }
         try {
             DataInputStream in = Wire.input(command);
             int structure = in.readUnsignedByte();
@@ -89,8 +93,15 @@ public final class RequiredRights {
                 && command.byteAt(1) == LeaseTable.REVOKE;
     }
 
-    /** Describes a command that revokes leases, or returns null for any other. */
+    /** Describes a command that revokes leases or a lock, or returns null for any other. */
     public static @Nullable String describeRevocation(Payload command) {
+        RevocationNotice notice = RevocationNotice.ofCommand(command);
+        if (notice != null) {
+            return "a step in the revocation of acquisition "
+                    + notice.sequence()
+                    + " of lease "
+                    + notice.lease();
+        }
         boolean atOnce = endsLeases(command);
         if (!atOnce
                 && (command.size() < 2

@@ -20,6 +20,7 @@ import dev.lockstep.raft.coordination.state.lease.LeaseOwners;
 import dev.lockstep.raft.coordination.state.lease.LeaseTable;
 import dev.lockstep.raft.coordination.state.lease.PermitRequest;
 import dev.lockstep.raft.coordination.state.lease.PermitTable;
+import dev.lockstep.raft.coordination.state.lease.RevocationNotice;
 import dev.lockstep.raft.coordination.state.structure.Wire;
 import dev.lockstep.raft.model.Payload;
 import java.lang.reflect.Method;
@@ -139,6 +140,10 @@ class PolicyMatrixTest {
                 Client::leases);
         plain(InspectionFormat.revoke(7), client -> client.has("revokeLeases"));
         owned(PermitTable.release(7, 1, 1), Client::leases);
+        RevocationNotice notice = new RevocationNotice(7, 1);
+        notice.commands().forEach(step -> plain(step, client -> client.has("revokeLeases")));
+        owned(notice.removal(), Client::leases);
+        owned(PermitTable.release(7, (1L << 61) + 1, 9), Client::leases); // would raise the floor
         owned(PermitTable.downgrade(7, 1), Client::leases);
         owned(LeaseNames.record(7, "name"), Client::leases);
         for (Target target : TARGETS) {
@@ -244,7 +249,9 @@ class PolicyMatrixTest {
         query(PermitTable.grants(0), client -> true);
         query(InspectionFormat.atomicLongs("", "p/", 1), client -> client.has("readAll"));
         query(InspectionFormat.leasesOf("a", 0, 1), client -> client.has("inspect"));
-        query(PermitTable.grants(7), Client::leases);
+        query(
+                PermitTable.grants(7),
+                client -> client.leases() || (client.has("revokeLeases") && client.has("inspect")));
         query(PermitTable.status(LeaseNames.QUEUE + 7), client -> false);
         query(MapFormat.pageQuery("m", "", "p/", 1), client -> client.has("readAll"));
         Stream.of(

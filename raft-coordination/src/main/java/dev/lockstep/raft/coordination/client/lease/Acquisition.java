@@ -15,11 +15,15 @@ public final class Acquisition {
     volatile @Nullable KeptLease lease;
     volatile long token;
     volatile boolean released;
+    volatile String lossReason = "its lease ended";
 
     // Confined to the loop.
     long sequence;
     boolean queued;
     boolean overdue;
+
+    /** The lease under which it was revoked before the response with its token arrived. */
+    @Nullable KeptLease revokedUnder;
 
     Acquisition(PermitRequest request, boolean waits) {
         this.request = request;
@@ -38,6 +42,11 @@ public final class Acquisition {
 
     public CompletableFuture<Void> lost() {
         return lost;
+    }
+
+    /** Returns why it was lost, as a clause that follows "because". */
+    public String lossReason() {
+        return lossReason;
     }
 
     public long token() {

@@ -3,9 +3,12 @@ package dev.lockstep.raft.coordination.client.lease;
 import dev.lockstep.raft.coordination.client.Connection;
 import dev.lockstep.raft.coordination.client.EventFeed;
 import dev.lockstep.raft.coordination.client.Retry;
+import dev.lockstep.raft.coordination.state.InspectionFormat;
 import dev.lockstep.raft.coordination.state.lease.PermitRequest;
 import dev.lockstep.raft.coordination.state.lease.PermitTable;
+import dev.lockstep.raft.coordination.state.lease.RevocationNotice;
 import dev.lockstep.raft.coordination.state.structure.Wire;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.EventLoop;
@@ -19,15 +22,19 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs a client's acquisitions on one shared lease and one event feed. Every command is repeated
  * until it has a response or the lease is lost, so none has an unknown outcome. After a loss,
  * waiters queue again under a new lease.
  *
- * <p>Public methods are thread-safe; the state is confined to the loop.
+ * <p>Public methods are thread-safe unless noted; the state is confined to the loop.
  */
 public final class Acquisitions {
+    private static final Logger LOG = LoggerFactory.getLogger(Acquisitions.class);
+    private static final String REVOKED = "an operator revoked it";
     private static final long MIN_RESPONSE_WAIT_NANOS = 1_000_000_000;
     private static final long MAX_TIMEOUT_NANOS = Long.MAX_VALUE / 4;
 
@@ -85,6 +92,41 @@ public final class Acquisitions {
                     }
                 });
         return CompletableFuture.anyOf(committed, acquisition.ended);
+    }
+
+    /** Takes an acquisition from its holder once it has been granted for this long. */
+    public void limitHold(Acquisition acquisition, Duration maxHoldTime) {
+        Runnable expire =
+                () ->
+                        revoke(
+                                acquisition,
+                                "it exceeded its maximum hold time of "
+                                        + maxHoldTime.toMillis()
+                                        + " ms");
+        Connection.always(
+                acquisition.granted,
+                () -> {
+                    EventLoop.Cancellation timer = connection.after(maxHoldTime.toNanos(), expire);
+                    Connection.always(acquisition.ended, () -> connection.dispatch(timer::cancel));
+                });
+    }
+
+    /** Reports a held acquisition as lost, and releases it. Must be called on the loop. */
+    public void revoke(Acquisition acquisition, String reason) {
+        if (!acquisition.isHeld()) {
+            return;
+        }
+        acquisition.lossReason = reason;
+        acquisition.released = true;
+        connection.notifyLoss(acquisition.lost);
+        LOG.warn(
+                "Releasing {} {} (token {}) in group {} because {}; check the work done under it",
+                InspectionFormat.kindOf(acquisition.request.queue()),
+                LogText.escape(acquisition.request.name()),
+                acquisition.token,
+                connection.group().id(),
+                LogText.escape(reason));
+        withdraw(acquisition);
     }
 
     private void begin(Acquisition acquisition, long timeoutNanos) {
@@ -254,7 +296,20 @@ public final class Acquisitions {
             if (acquisition != null) {
                 onResponse(acquisition, under, grants.get(i + 1));
             }
+            RevocationNotice notice = RevocationNotice.ofGrant(under.id(), grants.get(i));
+            if (notice != null && under.isValid()) {
+                onNotice(notice, under);
+            }
         }
+    }
+
+    private void onNotice(RevocationNotice notice, KeptLease under) {
+        Acquisition acquisition = active.get(notice.sequence());
+        if (acquisition != null) {
+            acquisition.revokedUnder = under;
+            revoke(acquisition, REVOKED);
+        }
+        giveUpPermits(notice.removal(), under, () -> {});
     }
 
     private void onResponse(Acquisition acquisition, KeptLease under, long response) {
@@ -265,6 +320,9 @@ public final class Acquisitions {
         if (response > 0) {
             acquisition.token = response;
             acquisition.granted.complete(true);
+            if (under.equals(acquisition.revokedUnder)) {
+                revoke(acquisition, REVOKED);
+            }
         } else if (response == PermitTable.QUEUED) {
             acquisition.queued = true;
             if (acquisition.overdue) {

@@ -1,0 +1,81 @@
+package dev.lockstep.raft.coordination.simulation;
+
+import static dev.lockstep.raft.coordination.simulation.CoordinationSimulation.LEASE_TTL;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.coordination.Permit;
+import dev.lockstep.raft.coordination.inspect.LockKind;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Checks the ways in which one lock ends without its holder's call, while the lease goes on. */
+class ForgottenLockSimulationTest {
+
+    private final CoordinationSimulation simulation = new CoordinationSimulation(1);
+    private final SimulatedClient holder = simulation.client();
+    private final SimulatedClient other = simulation.client();
+
+    @AfterEach
+    void close() {
+        simulation.close();
+    }
+
+    private static CompletableFuture<Permit> acquire(SimulatedClient client, LockKind kind) {
+        Coordination coordination = client.coordination();
+        return switch (kind) {
+            case LOCK -> coordination.lock("job").acquireAsync();
+            case READ_WRITE_LOCK -> coordination.readWriteLock("job").writeLock().acquireAsync();
+            case SEMAPHORE -> coordination.semaphore("job", 2).acquireAsync(2);
+            case ELECTION -> coordination.election("job").campaign("candidate");
+        };
+    }
+
+    private <T> T await(CompletableFuture<T> future) {
+        simulation.await("a call ends", future::isDone);
+        return future.join();
+    }
+
+    private boolean revoke(LockKind kind, long token) {
+        return await(other.coordination().inspector().revokeLock(kind, "job", token));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void revocationEndsOnlyTheHoldWithItsToken(LockKind kind) {
+        Permit kept = await(holder.coordination().lock("kept").acquireAsync());
+        Permit first = await(acquire(holder, kind));
+        CompletableFuture<Permit> next = acquire(other, kind);
+        assertThat(revoke(kind, kept.token())).isFalse();
+        assertThat(revoke(kind, first.token())).isTrue();
+        simulation.pass(Duration.ofSeconds(1));
+        assertThat(first.lost()).isCompleted();
+        assertThat(first.isHeld()).isFalse();
+        assertThat(revoke(kind, first.token())).isFalse();
+        assertThat(await(next).isHeld()).isTrue();
+        assertThat(kept.isHeld()).isTrue();
+        simulation.assertStateBecomesEmpty();
+    }
+
+    @Test
+    void revocationWaitsForAPausedHolderAcrossARestart() {
+        SimulatedClient paused = simulation.client(Duration.ofMinutes(10));
+        Permit first = await(acquire(paused, LockKind.ELECTION));
+        paused.process.pause();
+        CompletableFuture<Permit> next = acquire(other, LockKind.ELECTION);
+        assertThat(revoke(LockKind.ELECTION, first.token())).isTrue();
+        assertThat(revoke(LockKind.ELECTION, first.token())).isTrue();
+        simulation.pass(LEASE_TTL);
+        simulation.snapshot();
+        assertThat(next).isNotDone();
+        SimulatedFault.KILL_ALL.inject(simulation);
+        simulation.heal();
+        await(next);
+        assertThat(first.isHeld()).isFalse();
+        assertThat(simulation.inspectReplica().features().appliedLevel()).isZero();
+    }
+}
