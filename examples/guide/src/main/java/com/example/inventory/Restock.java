@@ -14,7 +14,7 @@ final class Restock {
                 RaftHost.builder()
                         .cluster("shop")
                         .node("n1")
-                        .peers("n1=127.0.0.1:7000")
+                        .peers("n1=127.0.0.1:7011")
                         .storage(FileStorage.in(Path.of("data", "shop")))
                         .transport(NettyTransport.plaintext());
         try (RaftHost host = node.start();

@@ -17,11 +17,11 @@ class ReadmeLockTest {
                 Files.readString(Path.of("../../README.md"))
                         .split("```java", 2)[1]
                         .split("```", 2)[0];
-        assertThat(source).contains(":7000");
+        assertThat(source).contains(":7011");
         try (ServerSocket free = new ServerSocket(0)) {
             Files.writeString(
                     directory.resolve("Restock.java"),
-                    source.replace(":7000", ":" + free.getLocalPort()));
+                    source.replace(":7011", ":" + free.getLocalPort()));
         }
         Path output = directory.resolve("output");
         Process process =

@@ -80,7 +80,9 @@ public final class CoordinationPolicy implements AccessPolicy {
             return true;
         }
         List<Right> needed = RequiredRights.ofQuery(query);
-        if (List.of(Right.OWN_LEASES).equals(needed) && hasAll(FORCED_REVOCATION)) {
+        if (List.of(Right.OWN_LEASES).equals(needed)
+                && has(Right.REVOCATION)
+                && has(Right.INSPECTION)) {
             return true; // revoking a lock reads the grants of its lease
         }
         return needed != null && hasAll(needed);

@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RequiredRights {
     private static final List<Right> OWN_LEASES = List.of(Right.OWN_LEASES);
+private static final List<Right> REVOCATION = List.of(Right.REVOCATION);
     private static final Pattern GRANT_TOPIC = Pattern.compile("l/[0-9]{1,19}/");
     private static final Pattern NAMED_TOPIC = Pattern.compile("([a-z])/([1-9][0-9]{0,2})/");
 
@@ -39,7 +40,7 @@ public final class RequiredRights {
 
     public static @Nullable List<Right> ofCommand(Payload command) {
         if (RevocationNotice.ofCommand(command) != null) {
-            return List.of(Right.REVOCATION);
+            return REVOCATION;
         }
         try {
             DataInputStream in = Wire.input(command);
@@ -78,7 +79,7 @@ public final class RequiredRights {
                                 ? named(true, in)
                                 : null;
                 case InspectionFormat.ID ->
-                        operation == InspectionFormat.REVOKE ? List.of(Right.REVOCATION) : null;
+                        operation == InspectionFormat.REVOKE ? REVOCATION : null;
                 default -> null;
             };
         } catch (IOException | IllegalArgumentException malformed) {
