@@ -30,7 +30,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -67,7 +66,8 @@ public final class Coordination implements AutoCloseable {
     private final LatchWaiters latchWaiters;
     private final @Nullable RaftGroup replica;
     private final @Nullable Quota quota;
-    private final Map<QueueLock.Holder, QueueLock.Hold> holds = new ConcurrentHashMap<>();
+    private final ThreadHolds holds;
+    private final @Nullable Duration defaultMaxHoldTime;
     private final AtomicBoolean closing = new AtomicBoolean();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
@@ -94,6 +94,8 @@ public final class Coordination implements AutoCloseable {
         keeper =
                 new LeaseKeeper(
                         connection, new LeaseReporter(connection, builder.nameOn(host), metrics));
+        holds = new ThreadHolds(connection, builder.leaseTtl, builder.releaseLocksOfEndedThreads);
+        defaultMaxHoldTime = builder.maxHoldTime;
         tokenWaiters = new TokenWaiters(connection);
         latchWaiters = new LatchWaiters(connection);
         permits =
@@ -186,14 +188,24 @@ public final class Coordination implements AutoCloseable {
 
     /** Returns a lock. Objects of this client with the same name share their hold counts. */
     public FencedLock lock(String name) {
-        return new QueueLock(Wire.checkName(name), permits, holds);
+        return new QueueLock(Wire.checkName(name), limitedPermits(), holds);
+    }
+
+    /** Returns a lock whose acquisitions have their own {@link Builder#maxHoldTime}. */
+    public FencedLock lock(String name, Duration maxHoldTime) {
+        return new QueueLock(Wire.checkName(name), permits.limitedTo(maxHoldTime), holds);
     }
 
     /**
      * Returns a read-write lock. Objects of this client with the same name share their hold counts.
      */
     public FencedReadWriteLock readWriteLock(String name) {
-        return QueueLock.readWrite(Wire.checkName(name), permits, holds);
+        return QueueLock.readWrite(Wire.checkName(name), limitedPermits(), holds);
+    }
+
+    /** Returns a read-write lock whose acquisitions have their own {@link Builder#maxHoldTime}. */
+    public FencedReadWriteLock readWriteLock(String name, Duration maxHoldTime) {
+        return QueueLock.readWrite(Wire.checkName(name), permits.limitedTo(maxHoldTime), holds);
     }
 
     /** Returns a map. */
@@ -229,7 +241,16 @@ public final class Coordination implements AutoCloseable {
 
     /** Returns a semaphore. All its concurrent users must state the same capacity. */
     public FencedSemaphore semaphore(String name, int capacity) {
-        return new QueueSemaphore(Wire.checkName(name), capacity, permits);
+        return new QueueSemaphore(Wire.checkName(name), capacity, limitedPermits());
+    }
+
+    /** Returns a semaphore whose acquisitions have their own {@link Builder#maxHoldTime}. */
+    public FencedSemaphore semaphore(String name, int capacity, Duration maxHoldTime) {
+        return new QueueSemaphore(Wire.checkName(name), capacity, permits.limitedTo(maxHoldTime));
+    }
+
+    private Permits limitedPermits() {
+        return defaultMaxHoldTime == null ? permits : permits.limitedTo(defaultMaxHoldTime);
     }
 
     /**
@@ -300,6 +321,8 @@ public final class Coordination implements AutoCloseable {
         private String group = DEFAULT_GROUP;
         private Duration leaseTtl = Duration.ofSeconds(10);
         private Duration staleAfter = Duration.ofSeconds(5);
+        private @Nullable Duration maxHoldTime;
+        private boolean releaseLocksOfEndedThreads = true;
         private @Nullable String clientName;
         private @Nullable RaftMetrics metrics;
         private Clock clock = Clock.SYSTEM;
@@ -319,6 +342,26 @@ public final class Coordination implements AutoCloseable {
          */
         public Builder leaseTtl(Duration ttl) {
             leaseTtl = LeaseTable.checkTtl(ttl);
+            return this;
+        }
+
+        /**
+         * Sets how long a lock or semaphore permits may be held: 1 ms to 365 days, counted from the
+         * grant. The client then reports the loss and releases, without interrupting the holder.
+         * Reentry does not extend the time, and leaderships are exempt. Default: no limit.
+         */
+        public Builder maxHoldTime(Duration limit) {
+            maxHoldTime = Permits.checkMaxHoldTime(limit);
+            return this;
+        }
+
+        /**
+         * Sets whether a lock is released, within one lease TTL, if its thread ends without
+         * unlocking. A warning is logged either way. Locks of the thread {@code main} stay held,
+         * and a {@link Permit} belongs to no thread. Default: true.
+         */
+        public Builder releaseLocksOfEndedThreads(boolean release) {
+            releaseLocksOfEndedThreads = release;
             return this;
         }
 

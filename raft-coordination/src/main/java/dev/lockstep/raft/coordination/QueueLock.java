@@ -2,7 +2,6 @@ package dev.lockstep.raft.coordination;
 
 import dev.lockstep.raft.coordination.state.lease.PermitRequest;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -26,7 +25,7 @@ final class QueueLock implements FencedLock {
     private final Permits permits;
 
     /** Shared by all locks of a client, so that objects with the same name are one lock. */
-    private final Map<Holder, Hold> holds;
+    private final ThreadHolds holds;
 
     record Holder(PermitRequest request, Thread thread) {}
 
@@ -42,11 +41,15 @@ final class QueueLock implements FencedLock {
         private Hold(Permit permit) {
             this.permit = permit;
         }
+
+        Permits.Handle handle() {
+            return (Permits.Handle) permit;
+        }
     }
 
     private record Pair(FencedLock readLock, FencedLock writeLock) implements FencedReadWriteLock {}
 
-    QueueLock(String name, Permits permits, Map<Holder, Hold> holds) {
+    QueueLock(String name, Permits permits, ThreadHolds holds) {
         this(PermitRequest.lock(name), null, permits, holds);
     }
 
@@ -54,14 +57,14 @@ final class QueueLock implements FencedLock {
             PermitRequest request,
             @Nullable PermitRequest counterpart,
             Permits permits,
-            Map<Holder, Hold> holds) {
+            ThreadHolds holds) {
         this.request = request;
         this.counterpart = counterpart;
         this.permits = permits;
         this.holds = holds;
     }
 
-    static FencedReadWriteLock readWrite(String name, Permits permits, Map<Holder, Hold> holds) {
+    static FencedReadWriteLock readWrite(String name, Permits permits, ThreadHolds holds) {
         PermitRequest read = PermitRequest.readLock(name);
         PermitRequest write = PermitRequest.writeLock(name);
         return new Pair(
@@ -254,6 +257,8 @@ final class QueueLock implements FencedLock {
                 description()
                         + " (token "
                         + hold.permit.token()
-                        + ") was lost because its lease ended; another holder may have run, so check the work done under it");
+                        + ") was lost because "
+                        + hold.handle().lossReason()
+                        + "; another holder may have run, so check the work done under it");
     }
 }

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RequiredRights {
     private static final List<Right> OWN_LEASES = List.of(Right.OWN_LEASES);
-private static final List<Right> REVOCATION = List.of(Right.REVOCATION);
+    private static final List<Right> REVOCATION = List.of(Right.REVOCATION);
     private static final Pattern GRANT_TOPIC = Pattern.compile("l/[0-9]{1,19}/");
     private static final Pattern NAMED_TOPIC = Pattern.compile("([a-z])/([1-9][0-9]{0,2})/");
 

@@ -2,8 +2,10 @@ package dev.lockstep.raft.coordination.simulation;
 
 import static dev.lockstep.raft.coordination.simulation.CoordinationSimulation.LEASE_TTL;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.coordination.FencedLock;
 import dev.lockstep.raft.coordination.Permit;
 import dev.lockstep.raft.coordination.inspect.LockKind;
 import java.time.Duration;
@@ -15,6 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks the ways in which one lock ends without its holder's call, while the lease goes on. */
 class ForgottenLockSimulationTest {
+    private static final Duration LIMIT = Duration.ofSeconds(10);
 
     private final CoordinationSimulation simulation = new CoordinationSimulation(1);
     private final SimulatedClient holder = simulation.client();
@@ -28,9 +31,10 @@ class ForgottenLockSimulationTest {
     private static CompletableFuture<Permit> acquire(SimulatedClient client, LockKind kind) {
         Coordination coordination = client.coordination();
         return switch (kind) {
-            case LOCK -> coordination.lock("job").acquireAsync();
-            case READ_WRITE_LOCK -> coordination.readWriteLock("job").writeLock().acquireAsync();
-            case SEMAPHORE -> coordination.semaphore("job", 2).acquireAsync(2);
+            case LOCK -> coordination.lock("job", LIMIT).acquireAsync();
+            case READ_WRITE_LOCK ->
+                    coordination.readWriteLock("job", LIMIT).writeLock().acquireAsync();
+            case SEMAPHORE -> coordination.semaphore("job", 2, LIMIT).acquireAsync(2);
             case ELECTION -> coordination.election("job").campaign("candidate");
         };
     }
@@ -77,5 +81,65 @@ class ForgottenLockSimulationTest {
         await(next);
         assertThat(first.isHeld()).isFalse();
         assertThat(simulation.inspectReplica().features().appliedLevel()).isZero();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = "ELECTION", mode = EnumSource.Mode.EXCLUDE)
+    void maximumHoldTimeCountsFromTheGrant(LockKind kind) {
+        Permit first = await(acquire(holder, kind));
+        Permit second = await(acquire(holder, kind));
+        assertThat(first.isHeld()).isFalse();
+        simulation.pass(LIMIT.minusSeconds(1));
+        assertThat(first.lost()).isCompleted();
+        assertThat(second.isHeld()).isTrue();
+        await(second.releaseAsync());
+        simulation.pass(LIMIT);
+        assertThat(second.lost()).isNotDone();
+    }
+
+    @Test
+    void lateUnlockNamesTheCause() {
+        FencedLock lock = holder.coordination().lock("job", LIMIT);
+        holder.call(
+                () -> {
+                    lock.lock();
+                    holder.sleep(LIMIT.plusSeconds(1));
+                    return assertThatThrownBy(lock::unlock)
+                            .hasMessageContaining("maximum hold time");
+                });
+    }
+
+    @Test
+    void lockPassesOnOnlyOnceItsThreadHasEnded() throws InterruptedException {
+        var lock = holder.coordination().readWriteLock("job");
+        SimulatedThread thread =
+                holder.spawn(
+                        () -> {
+                            lock.writeLock().lock();
+                            lock.readLock().lock();
+                            holder.sleep(LEASE_TTL.multipliedBy(4));
+                        });
+        simulation.pass(LEASE_TTL);
+        CompletableFuture<Permit> next = acquire(other, LockKind.READ_WRITE_LOCK);
+        simulation.await("the thread ends", thread::isDone);
+        assertThat(next).isNotDone();
+        thread.join();
+        simulation.pass(LEASE_TTL.plusSeconds(1));
+        assertThat(next).isCompleted();
+    }
+
+    @Test
+    void permitsAndLocksOfMainOutliveTheirThread() throws InterruptedException {
+        Permit permit =
+                holder.call(
+                        () -> holder.coordination().lock("kept").tryAcquire(LIMIT).orElseThrow());
+        SimulatedThread thread = holder.spawn(holder.coordination().lock("job")::lock);
+        thread.setName("main");
+        simulation.await("the thread ends", thread::isDone);
+        thread.join();
+        CompletableFuture<Permit> next = acquire(other, LockKind.LOCK);
+        simulation.pass(LEASE_TTL.multipliedBy(3));
+        assertThat(next).isNotDone();
+        assertThat(permit.isHeld()).isTrue();
     }
 }
