@@ -77,8 +77,6 @@
                                         <include>io.netty:netty-handler</include>
                                         <include>io.netty:netty-transport</include>
                                         <include>io.netty:netty-transport-native-unix-common</include>
-                                        <include>io.netty:netty-transport-classes-epoll</include>
-                                        <include>io.netty:netty-transport-native-epoll</include>
                                         <include>io.netty:netty-buffer</include>
                                         <include>io.netty:netty-codec-base</include>
                                         <include>io.netty:netty-common</include>

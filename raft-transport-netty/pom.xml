@@ -31,7 +31,8 @@
         </dependency>
         <!--
           Listed one by one so that Maven resolves them at the same depth, and thus to one version. Never list an
-          artifact that only 4.2 has (netty-codec-base): an application's 4.1 BOM would leave it at 4.2.
+          artifact that only 4.2 has (netty-codec-base): an application's 4.1 BOM would leave it at 4.2. Nor list
+          netty-transport-native-unix-common, which comes with whichever netty-handler Maven chooses.
         -->
         <dependency>
             <groupId>io.netty</groupId>
@@ -51,27 +52,27 @@
         </dependency>
         <dependency>
             <groupId>io.netty</groupId>
-            <artifactId>netty-transport-native-unix-common</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>io.netty</groupId>
             <artifactId>netty-handler</artifactId>
         </dependency>
         <dependency>
+            <!-- Optional: other libraries load any epoll that they find, and crash if it is not their Netty's. -->
             <groupId>io.netty</groupId>
             <artifactId>netty-transport-classes-epoll</artifactId>
+            <optional>true</optional>
         </dependency>
         <dependency>
             <groupId>io.netty</groupId>
             <artifactId>netty-transport-native-epoll</artifactId>
             <classifier>linux-x86_64</classifier>
             <scope>runtime</scope>
+            <optional>true</optional>
         </dependency>
         <dependency>
             <groupId>io.netty</groupId>
             <artifactId>netty-transport-native-epoll</artifactId>
             <classifier>linux-aarch_64</classifier>
             <scope>runtime</scope>
+            <optional>true</optional>
         </dependency>
         <dependency>
             <groupId>com.google.protobuf</groupId>

@@ -10,10 +10,10 @@ module dev.lockstep.raft.transport.netty {
     requires io.netty.common;
     requires io.netty.handler;
     requires io.netty.transport;
-    requires io.netty.transport.classes.epoll;
     requires java.management; // Netty reads -XX:MaxDirectMemorySize through it
     requires java.naming;
     requires org.slf4j;
+    requires static io.netty.transport.classes.epoll;
     requires static org.jspecify;
 
     exports dev.lockstep.raft.transport.netty;
