@@ -22,6 +22,9 @@ module dev.lockstep.raft.core {
             dev.lockstep.raft.testkit;
     exports dev.lockstep.raft.runtime.backup to
             dev.lockstep.raft.storage.tools;
+    exports dev.lockstep.raft.runtime.capability to
+            dev.lockstep.raft.admin,
+            dev.lockstep.raft.client;
     exports dev.lockstep.raft.runtime.files to
             dev.lockstep.raft.storage,
             dev.lockstep.raft.storage.tools;

@@ -8,6 +8,7 @@ import dev.lockstep.raft.admin.v1.AdminApi;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.HostExtension;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.runtime.capability.ReservedAttributes;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.RaftMetrics;
@@ -176,7 +177,7 @@ public final class AdminServer implements HostExtension, AutoCloseable {
                         + (advertise == null
                                 ? new EndpointAddress(name, port).toString()
                                 : advertise.getRawAuthority());
-        host.advertise("admin", url);
+        host.advertise(ReservedAttributes.ADMIN, url);
         LOG.info(
                 "{}: admin endpoint at {}{}",
                 node,

@@ -11,6 +11,7 @@ import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.node.SessionRelay;
+import dev.lockstep.raft.runtime.capability.ReservedAttributes;
 import dev.lockstep.raft.runtime.request.DirectCalls;
 import dev.lockstep.raft.runtime.request.KeepAliveMachine;
 import dev.lockstep.raft.runtime.request.RestrictedCall;
@@ -27,7 +28,7 @@ import org.slf4j.LoggerFactory;
 /** A group as the server found it at the start of a batch of requests. */
 record ServedGroup(
         RaftGroup group, SessionRelay sessions, GroupStatus status, @Nullable UUID history) {
-    static final String ADDRESS_ATTRIBUTE = "client";
+    static final String ADDRESS_ATTRIBUTE = ReservedAttributes.CLIENT;
     private static final Logger LOG = LoggerFactory.getLogger(ClientServer.class);
 
     /** Looks up a group, or throws {@link NotDone}. */
@@ -88,7 +89,8 @@ record ServedGroup(
         boolean isMember = false;
         for (ReplicaId replica : replicas) {
             isMember |= replica.node().equals(status.node()) && !replica.isWitness();
-            String address = host.attributes(replica.node()).get(ADDRESS_ATTRIBUTE);
+            String address =
+                    ReservedAttributes.get(host.attributes(replica.node()), ADDRESS_ATTRIBUTE);
             if (address != null) {
                 try {
                     members.add(Address.parse(address));

@@ -68,11 +68,15 @@ public abstract class HostOperations {
      * Sets an attribute of this host, such as an address, and sends it to all other hosts in the
      * background. Attributes are not persisted.
      *
-     * @param key the attribute's name; {@code client} is reserved for the client server's address,
-     *     and {@code application-version} for {@link HostSettings#applicationVersion}
+     * <p>Lockstep reads {@code admin} (a URL without a path), {@code client} ({@code host:port})
+     * and {@code application-version} (a whole number). A value of that form replaces Lockstep's.
+     * With any other, Lockstep keeps using its own. Both cases log a warning.
+     *
+     * @param key the attribute's name
      * @param value the value, or an empty string to remove the attribute
-     * @throws IllegalArgumentException if the key is empty, or the host would exceed 32 attributes
-     *     or 2,048 bytes of UTF-8 keys and values
+     * @throws IllegalArgumentException if the key is empty or one of Lockstep's own that start with
+     *     {@code lockstep.}, or the host would exceed 32 attributes or 2,048 bytes of UTF-8 keys
+     *     and values
      */
     public void advertise(String key, String value) {
         runtime.failStop().run(() -> runtime.attributes().advertise(key, value));

@@ -5,6 +5,7 @@ import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.NodeInfo;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.runtime.capability.ReservedAttributes;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -89,7 +90,7 @@ public final class ClusterSurvey {
 
     /** Returns the base URL that a node has advertised, if any. */
     public @Nullable String endpoint(String node) {
-        return host.attributes(NodeId.of(node)).get("admin");
+        return ReservedAttributes.get(host.attributes(NodeId.of(node)), ReservedAttributes.ADMIN);
     }
 
     private @Nullable String zone(String node) {

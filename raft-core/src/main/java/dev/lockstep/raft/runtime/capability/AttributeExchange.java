@@ -35,7 +35,7 @@ import java.util.stream.Collectors;
 public final class AttributeExchange {
     private static final long NO_GROUP = 0;
     private static final long NONE = 0;
-    private static final String TIMEOUTS = "lockstep.election-timeouts";
+    static final String TIMEOUTS = "lockstep.election-timeouts";
     private static final long FIRST_RETRY_NANOS = Duration.ofMillis(100).toNanos();
 
     /** A host of an older version never replies, and cannot be told from a lossy link. */

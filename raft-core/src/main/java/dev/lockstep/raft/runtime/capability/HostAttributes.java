@@ -1,17 +1,20 @@
 package dev.lockstep.raft.runtime.capability;
 
 import dev.lockstep.raft.model.ZoneSpread;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /** A host's own attributes. Immutable, and small enough for one message on any transport. */
 public final class HostAttributes {
     public static final HostAttributes NONE = new HostAttributes(Map.of(), null);
 
-    static final String APPLICATION_VERSION = "application-version";
+    private static final Logger LOG = Loggers.of(HostAttributes.class);
     private static final int MAX_KEYS = 32;
     private static final int MAX_BYTES = 2048;
 
@@ -30,12 +33,53 @@ public final class HostAttributes {
         if (key.isEmpty()) {
             throw new IllegalArgumentException("a host attribute needs a key that is not empty");
         }
+        if (ReservedAttributes.isInternal(key)) {
+            throw new IllegalArgumentException(
+                    "attribute "
+                            + key
+                            + " was not advertised: Lockstep sets it; choose a key that does not"
+                            + " start with 'lockstep.'");
+        }
+        HostAttributes next = set(key, value);
+        String old = values.getOrDefault(key, value);
+        if (!old.equals(value)
+                && (ReservedAttributes.isUsable(key, old)
+                        || ReservedAttributes.isUsable(key, value))) {
+            LOG.warn(
+                    "The host attribute '{}', which Lockstep reads, changed from '{}' to '{}'."
+                            + " Lockstep uses '{}'. Choose another key for the application's own data",
+                    key,
+                    old,
+                    value,
+                    Objects.toString(ReservedAttributes.get(next.values, key), ""));
+        }
+        return next;
+    }
+
+    private HostAttributes set(String key, String value) {
         Map<String, String> next = new TreeMap<>(values);
         if (value.isEmpty()) {
             next.remove(key);
         } else {
             next.put(key, value);
         }
+        String movedKey = ReservedAttributes.movedKey(key);
+        String used = ReservedAttributes.get(values, key);
+        if (used != null && ReservedAttributes.isUsable(key, used)) {
+            boolean wasMoved = next.remove(movedKey) != null;
+            if (value.isEmpty() && wasMoved) {
+                next.put(key, used);
+            } else if (!value.isEmpty() && !ReservedAttributes.isUsable(key, value)) {
+                next.put(movedKey, used);
+            }
+        }
+        checkLimits(key, next);
+        return new HostAttributes(next, zone);
+    }
+
+    private static void checkLimits(String key, Map<String, String> all) {
+        Map<String, String> next = new TreeMap<>(all);
+        next.keySet().removeIf(ReservedAttributes::isMovedKey);
         long bytes =
                 next.entrySet().stream()
                         .mapToLong(each -> size(each.getKey()) + size(each.getValue()))
@@ -54,7 +98,6 @@ public final class HostAttributes {
                             + bytes
                             + "; keep larger data in a state machine");
         }
-        return new HostAttributes(next, zone);
     }
 
     /** Returns a copy with the application version set. */
@@ -63,7 +106,7 @@ public final class HostAttributes {
             throw new IllegalArgumentException(
                     "the application version must be at least 1: " + version);
         }
-        return with(APPLICATION_VERSION, Integer.toString(version));
+        return set(ReservedAttributes.APPLICATION_VERSION, Integer.toString(version));
     }
 
     /** Returns a copy with the zone set. */

@@ -41,7 +41,7 @@ record HostCapabilities(Map<String, String> values) {
         Map<String, String> values = new TreeMap<>();
         attributes.forEach(
                 (key, value) -> {
-                    if ((isHidden(key) || key.equals(HostAttributes.APPLICATION_VERSION))
+                    if ((isHidden(key) || key.equals(ReservedAttributes.APPLICATION_VERSION))
                             && WORD.matcher(key).matches()
                             && WORD.matcher(value).matches()) {
                         values.put(key, value);
@@ -56,6 +56,9 @@ record HostCapabilities(Map<String, String> values) {
         all.put(MEMORY_BYTES, Long.toString(memoryBytes));
         long commandBytes = CommandSizeLimit.forHeap(Runtime.getRuntime().maxMemory());
         all.put(COMMAND_BYTES, Long.toString(commandBytes));
+        all.compute(
+                ReservedAttributes.APPLICATION_VERSION,
+                (key, old) -> ReservedAttributes.get(application.values(), key));
         all.compute(ZONE, (key, old) -> application.zone());
         return in(all);
     }
@@ -105,7 +108,7 @@ record HostCapabilities(Map<String, String> values) {
 
     /** Returns the application version, or 0 if it is missing or invalid. */
     int applicationVersion() {
-        return (int) number(HostAttributes.APPLICATION_VERSION, Integer.MAX_VALUE);
+        return (int) number(ReservedAttributes.APPLICATION_VERSION, Integer.MAX_VALUE);
     }
 
     /** Returns the memory budget, or {@link #UNKNOWN_BYTES}. */

@@ -179,6 +179,8 @@ class ApplicationVersionTest {
         assertThat(settledVersion(group)).as("an invalid version").isZero();
         learner.advertise("application-version", "2");
         assertThat(settledVersion(group)).isEqualTo(2);
+        learner.advertise("application-version", "2.1-beta");
+        assertThat(settledVersion(group)).isEqualTo(2);
 
         processes.get(N3).kill();
         assertThat(settledVersion(group)).as("a learner that is down").isEqualTo(2);
