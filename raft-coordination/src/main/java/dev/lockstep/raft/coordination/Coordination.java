@@ -44,10 +44,11 @@ import org.slf4j.LoggerFactory;
  * <p>Members call {@link #open}, and other processes {@link #connect}. Structures need no creation
  * or deletion. Names have 1 to 200 characters, and each kind of structure has its own namespace.
  *
- * <p>Futures complete, and listeners run, on one callback thread. Code on that thread may call
- * blocking methods, but must not wait for a future of this client. Keep-alives and loss
- * notifications have their own threads. No call needs the callback executor of the host or of the
- * remote client, so tasks on that executor may block here.
+ * <p>Futures complete, and listeners run, on a callback thread. A callback may block or wait for a
+ * future of this client; the others then continue on another thread. Each watch, observer and
+ * candidate gets its callbacks one at a time and in order. Keep-alives and loss notifications have
+ * their own threads. No call needs the callback executor of the host or of the remote client, so
+ * tasks on that executor may block here.
  */
 public final class Coordination implements AutoCloseable {
     /** The name of the group, unless {@link Builder#group} sets another. */
@@ -280,7 +281,7 @@ public final class Coordination implements AutoCloseable {
     /** Closes like {@link #close} without blocking. */
     public CompletableFuture<Void> closeAsync() {
         startClosing();
-        return closed.copy();
+        return connection.exposeLoss(closed);
     }
 
     private void startClosing() {

@@ -146,7 +146,7 @@ final class Permits {
 
         @Override
         public CompletableFuture<Void> lost() {
-            return acquisition.lost().copy();
+            return connection.exposeLoss(acquisition.lost());
         }
 
         @Override

@@ -1,0 +1,91 @@
+package dev.lockstep.raft.coordination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.lockstep.raft.node.Subscription;
+import dev.lockstep.raft.testkit.cluster.RaftCluster;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Blocks each kind of callback on real threads. */
+@Tag("slow")
+@Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class CallbackIsolationTest {
+    private final RaftCluster cluster = RaftCluster.real(1);
+    private final Coordination client =
+            Coordination.builder()
+                    .staleAfter(Duration.ofMillis(500))
+                    .open(cluster.host(cluster.nodes().get(0)));
+    private final Semaphore blocked = new Semaphore(0);
+    private final CompletableFuture<Void> released = new CompletableFuture<>();
+
+    @AfterEach
+    void close() {
+        released.complete(null);
+        client.close();
+        cluster.close();
+    }
+
+    private void block() {
+        blocked.release();
+        released.join();
+    }
+
+    @Test
+    void everyCallbackStartsWhileAllOthersBlock() throws Exception {
+        Lease lease = client.lease(Duration.ofMinutes(1));
+        Permit permit = client.lock("l").acquireAsync().join();
+        for (String name : List.of("a", "b")) {
+            client.election(name).join("me", leadership -> block());
+            client.election(name).observe(leader -> block());
+            client.map("m").watch("", change -> block());
+            client.addConnectionListener(state -> block());
+            var unusedLease = lease.lost().thenRun(this::block);
+            var unusedPermit = permit.lost().thenRun(this::block);
+        }
+        client.map("m").put("k", "v");
+        blocked.acquire(8);
+        assertThat(client.map("m").getAsync("k").join()).isPresent();
+        client.close();
+        blocked.acquire(4);
+    }
+
+    @Test
+    void listenerMayWaitForAFutureButNotForItsOwnEnd() {
+        DistributedMap map = client.map("m");
+        CompletableFuture<Subscription> watch = new CompletableFuture<>();
+        AtomicBoolean read = new AtomicBoolean();
+        watch.complete(
+                map.watch(
+                        "",
+                        change -> {
+                            read.set(map.getAsync("k").join().isPresent());
+                            watch.join().ended().join();
+                        }));
+        map.put("k", "v");
+        assertThatThrownBy(watch.join().ended()::join).hasMessageContaining("deadlock");
+        assertThat(read).isTrue();
+    }
+
+    @Test
+    void blockedObserverThatMissesAChangeSuspendsTheConnection() throws Exception {
+        client.election("e").observe(leader -> block());
+        blocked.acquire();
+        client.election("e").campaign("me").join();
+        BlockingQueue<ConnectionState> states = new LinkedBlockingQueue<>();
+        client.addConnectionListener(states::add);
+        assertThat(states.take()).isEqualTo(ConnectionState.SUSPENDED);
+        released.complete(null);
+        assertThat(states.take()).isEqualTo(ConnectionState.CONNECTED);
+    }
+}
