@@ -42,6 +42,10 @@ final class CoordinationConfiguration {
                 .ifBound(builder::clientName);
         binder.bind("lockstep.coordination.stale-after", Duration.class)
                 .ifBound(builder::staleAfter);
+        binder.bind("lockstep.coordination.max-hold-time", Duration.class)
+                .ifBound(builder::maxHoldTime);
+        binder.bind("lockstep.coordination.release-locks-of-ended-threads", Boolean.class)
+                .ifBound(builder::releaseLocksOfEndedThreads);
         if (host.isEmpty()) {
             registries.ifUnique(
                     registry ->

@@ -32,6 +32,8 @@ final class EnvironmentSettings {
                     "coordination.group",
                     "coordination.client-name",
                     "coordination.stale-after",
+                    "coordination.max-hold-time",
+                    "coordination.release-locks-of-ended-threads",
                     "coordination.lease-ttl");
 
     /** What a temporary node ignores: its identity, its directory and all that uses the network. */

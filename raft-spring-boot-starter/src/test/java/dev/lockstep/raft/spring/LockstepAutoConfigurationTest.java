@@ -378,4 +378,17 @@ class LockstepAutoConfigurationTest {
             count = in.readLong();
         }
     }
+
+    @Test
+    void lockIsLostAfterTheConfiguredHoldTime() {
+        single().withPropertyValues(
+                        "lockstep.coordination.max-hold-time=10ms",
+                        "lockstep.coordination.release-locks-of-ended-threads=false")
+                .run(
+                        context -> {
+                            FencedLock lock = context.getBean(Coordination.class).lock("a");
+                            assertThat(lock.acquireAsync().join().lost())
+                                    .succeedsWithin(Duration.ofMinutes(1));
+                        });
+    }
 }
