@@ -70,6 +70,8 @@
         <spring-boot-4.version>4.1.1</spring-boot-4.version>
         <spring-integration.version>6.5.10</spring-integration.version>
         <shedlock.version>6.9.2</shedlock.version>
+        <micrometer-tracing.version>1.6.1</micrometer-tracing.version>
+        <opentelemetry.version>1.55.0</opentelemetry.version>
         <picocli.version>4.7.7</picocli.version>
         <gson.version>2.13.2</gson.version>
         <testcontainers.version>2.0.5</testcontainers.version>

@@ -106,6 +106,24 @@
             </exclusions>
         </dependency>
         <dependency>
+            <groupId>io.micrometer</groupId>
+            <artifactId>micrometer-tracing</artifactId>
+            <version>${micrometer-tracing.version}</version>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
+            <groupId>io.micrometer</groupId>
+            <artifactId>micrometer-tracing-bridge-otel</artifactId>
+            <version>${micrometer-tracing.version}</version>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>io.opentelemetry</groupId>
+            <artifactId>opentelemetry-sdk-testing</artifactId>
+            <version>${opentelemetry.version}</version>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
             <groupId>com.google.code.gson</groupId>
             <artifactId>gson</artifactId>
             <scope>test</scope>
@@ -162,6 +180,7 @@
                                         <include>dev.lockstep</include>
                                         <include>org.springframework.boot</include>
                                         <include>org.springframework.integration:spring-integration-core</include>
+                                        <include>io.micrometer:micrometer-tracing</include>
                                         <include>net.javacrumbs.shedlock:shedlock-core</include>
                                         <include>com.fasterxml.jackson.core:jackson-annotations:*:jar:provided</include>
                                         <include>org.jspecify:jspecify:*:jar:provided</include>

@@ -39,7 +39,8 @@ module dev.lockstep.raft.core {
             dev.lockstep.raft.config;
     exports dev.lockstep.raft.runtime.request to
             dev.lockstep.raft.client,
-            dev.lockstep.raft.coordination;
+            dev.lockstep.raft.coordination,
+            dev.lockstep.raft.metrics.micrometer;
 
     uses dev.lockstep.raft.runtime.logging.Loggers.Decorator;
 }

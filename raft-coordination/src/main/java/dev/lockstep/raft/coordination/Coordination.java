@@ -23,6 +23,7 @@ import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.runtime.request.DirectCalls;
+import dev.lockstep.raft.spi.CallTracer;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.Workers;
@@ -81,7 +82,12 @@ public final class Coordination implements AutoCloseable {
         this.quota = quota;
         this.group = group;
         this.replica = replica;
-        connection = new Connection(DirectGroup.of(group), builder.clock, builder.workers);
+        connection =
+                new Connection(
+                        DirectGroup.of(group),
+                        builder.clock,
+                        builder.workers,
+                        builder.tracer != null ? builder.tracer : group.callTracer());
         metrics = new CoordinationMetrics(connection, builder.metricsOn(host));
         monitor =
                 new ConnectionMonitor<>(
@@ -326,6 +332,7 @@ public final class Coordination implements AutoCloseable {
         private boolean releaseLocksOfEndedThreads = true;
         private @Nullable String clientName;
         private @Nullable RaftMetrics metrics;
+        private @Nullable CallTracer tracer;
         private Clock clock = Clock.SYSTEM;
         private @Nullable Workers workers;
 
@@ -396,6 +403,15 @@ public final class Coordination implements AutoCloseable {
          */
         public Builder metrics(RaftMetrics metrics) {
             this.metrics = Objects.requireNonNull(metrics, "metrics");
+            return this;
+        }
+
+        /**
+         * Records acquisitions, reads and writes as spans. Default: the group's {@link
+         * GroupClient#callTracer}.
+         */
+        public Builder tracer(CallTracer tracer) {
+            this.tracer = Objects.requireNonNull(tracer, "tracer");
             return this;
         }
 

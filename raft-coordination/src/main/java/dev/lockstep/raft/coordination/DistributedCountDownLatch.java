@@ -39,14 +39,14 @@ public final class DistributedCountDownLatch {
      */
     public boolean trySetCount(int count) {
         return connection.await(
-                connection.submit(
+                connection.submitTraced(
                         LatchTable.trySet(name, count), DistributedCountDownLatch::wasZero));
     }
 
     /** Subtracts one unless the count is zero, and returns the new count. */
     public int countDown() {
         return connection.await(
-                connection.submit(
+                connection.submitTraced(
                         LatchTable.countDown(name), DistributedCountDownLatch::decremented));
     }
 
@@ -56,7 +56,8 @@ public final class DistributedCountDownLatch {
      */
     public boolean delete() {
         return !connection.await(
-                connection.submit(LatchTable.delete(name), DistributedCountDownLatch::wasZero));
+                connection.submitTraced(
+                        LatchTable.delete(name), DistributedCountDownLatch::wasZero));
     }
 
     /** Returns the count. */
@@ -136,7 +137,7 @@ public final class DistributedCountDownLatch {
 
     private CompletableFuture<Integer> read() {
         return connection
-                .read(LatchTable.get(name))
+                .readTraced(LatchTable.get(name))
                 .thenApply(read -> State.decode(read.answer()).count());
     }
 

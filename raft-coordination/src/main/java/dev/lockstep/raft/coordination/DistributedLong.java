@@ -92,10 +92,12 @@ public final class DistributedLong {
     }
 
     private CompletableFuture<Long> read() {
-        return connection.read(CounterTable.get(name)).thenApply(read -> read.answer().asLong());
+        return connection
+                .readTraced(CounterTable.get(name))
+                .thenApply(read -> read.answer().asLong());
     }
 
     private long write(Payload command) {
-        return connection.await(connection.submit(command, Payload::asLong));
+        return connection.await(connection.submitTraced(command, Payload::asLong));
     }
 }

@@ -152,7 +152,7 @@ public final class DistributedMap {
      */
     public Transaction.Result commit(Transaction transaction) {
         return connection.await(
-                connection.submit(MapFormat.commit(name, transaction), MapFormat::result));
+                connection.submitTraced(MapFormat.commit(name, transaction), MapFormat::result));
     }
 
     /**
@@ -186,7 +186,7 @@ public final class DistributedMap {
      */
     public Listing page(String prefix, String afterKey, int limit) {
         Payload query = MapFormat.pageQuery(name, prefix, afterKey, limit);
-        return MapFormat.page(connection.await(connection.read(query))).listing();
+        return MapFormat.page(connection.await(connection.readTraced(query))).listing();
     }
 
     /**
@@ -238,16 +238,20 @@ public final class DistributedMap {
 
     private int deleteAll(Mutation deletion) {
         Payload command = MapFormat.commit(name, Transaction.of(deletion));
-        return connection.await(connection.submit(command, MapFormat::deletedKeys));
+        return connection.await(connection.submitTraced(command, MapFormat::deletedKeys));
     }
 
     private CompletableFuture<Listing> scan(String prefix) {
-        return MapScan.list(connection, HistoryPinning.pin(connection.group()), name, prefix);
+        return connection.traced(
+                "read",
+                () ->
+                        MapScan.list(
+                                connection, HistoryPinning.pin(connection.group()), name, prefix));
     }
 
     private CompletableFuture<Optional<KeyValue>> read(String key) {
         return connection
-                .read(MapFormat.get(name, key))
+                .readTraced(MapFormat.get(name, key))
                 .thenApply(read -> MapFormat.entry(key, read.answer()));
     }
 }

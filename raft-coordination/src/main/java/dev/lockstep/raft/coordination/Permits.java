@@ -7,9 +7,11 @@ import dev.lockstep.raft.coordination.client.lease.CoordinationMetrics;
 import dev.lockstep.raft.coordination.state.lease.PermitRequest;
 import dev.lockstep.raft.coordination.state.lease.PermitTable;
 import dev.lockstep.raft.coordination.state.lease.QueueStatus;
+import dev.lockstep.raft.spi.CallTracer;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -52,11 +54,16 @@ final class Permits {
 
     Handle start(PermitRequest request, @Nullable Duration timeout) {
         Acquisition acquisition = acquisitions.start(request, timeout);
+        // A candidate may wait for as long as its process runs.
+        CallTracer.Span span =
+                request.queue().startsWith(PermitRequest.ELECTION)
+                        ? CallTracer.Span.NONE
+                        : connection.startSpan("acquire", request.name());
         metrics.measure(acquisition);
         if (maxHoldTime != null) {
             acquisitions.limitHold(acquisition, maxHoldTime);
         }
-        return new Handle(acquisition);
+        return new Handle(acquisition, span);
     }
 
     CompletableFuture<Permit> acquireAsync(PermitRequest request) {
@@ -100,22 +107,33 @@ final class Permits {
 
     int held(String queue) {
         return QueueStatus.decode(
-                        connection.await(connection.read(PermitTable.status(queue))).answer())
+                        connection.await(connection.readTraced(PermitTable.status(queue))).answer())
                 .held();
     }
 
     /** An acquisition, which the application receives once it is granted. */
     final class Handle implements Permit {
         private final Acquisition acquisition;
+        private final CallTracer.Span span;
 
-        private Handle(Acquisition acquisition) {
+        private Handle(Acquisition acquisition, CallTracer.Span span) {
+            this.span = span;
             this.acquisition = acquisition;
         }
 
         CompletableFuture<Optional<Permit>> result() {
             return acquisition
                     .granted()
+                    .whenComplete(this::endSpan)
                     .thenApply(granted -> granted ? Optional.of(this) : Optional.empty());
+        }
+
+        private void endSpan(Boolean granted, @Nullable Throwable failure) {
+            if (failure == null && !granted) {
+                span.endNotAcquired();
+            } else {
+                span.end(failure);
+            }
         }
 
         CompletableFuture<Void> ended() {
@@ -131,6 +149,7 @@ final class Permits {
         }
 
         void abandon() {
+            span.end(new CancellationException());
             CompletableFuture<Void> unused = acquisitions.release(acquisition);
         }
 

@@ -90,7 +90,7 @@ public final class RateLimiter {
     /** Takes tokens like {@link #tryAcquire(int)}, and also reports the bucket's state. */
     public Decision attempt(int tokens) {
         return connection.await(
-                connection.submit(BucketTable.request(limit, tokens), RateLimiter::decode));
+                connection.submitTraced(BucketTable.request(limit, tokens), RateLimiter::decode));
     }
 
     /** Takes tokens like {@link #attempt} without blocking. */

@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.runtime.subscription.SubscriberThreads;
+import dev.lockstep.raft.spi.CallTracer;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.time.Duration;
 import java.util.Optional;
@@ -26,6 +27,8 @@ import java.util.function.Consumer;
  * <p>A call has one of three outcomes: a response, {@link NotDone} (the call had no effect and is
  * safe to retry) or {@link OutcomeUnknown} (it may have taken effect). Futures complete on library
  * threads, which dependent stages must not block.
+ *
+ * <p>To wrap a client, extend {@link ForwardingGroupClient}.
  */
 public interface GroupClient {
     /** Returns the group's ID. */
@@ -49,6 +52,14 @@ public interface GroupClient {
      */
     default Duration callTimeout() {
         return Duration.ofSeconds(10);
+    }
+
+    /**
+     * Returns the tracer with which libraries on top of this group record their calls. Default:
+     * none.
+     */
+    default CallTracer callTracer() {
+        return CallTracer.NONE;
     }
 
     /** Returns a view of this group that uses the types of its {@link TypedStateMachine}. */

@@ -4,8 +4,8 @@ import dev.lockstep.raft.model.HistoryChanged;
 
 /**
  * Implemented by a {@link GroupClient} that can outlive a {@linkplain GroupClient#history history}
- * of its group, as a remote client does. A wrapper around such a client should implement it too. A
- * local replica has one history until it closes.
+ * of its group, as a remote client does. A wrapper around such a client should implement it too, as
+ * {@link ForwardingGroupClient} does. A local replica has one history until it closes.
  */
 public interface HistoryPinning {
     /**

@@ -18,11 +18,18 @@ final class AotBeanSelector implements BeanDefinitionRegistryPostProcessor {
     private static final PropertyCondition STARTER = new PropertyCondition.StarterEnabled();
     private static final Map<Class<?>, PropertyCondition> CONDITIONS =
             Map.of(
-                    LockstepAutoConfiguration.class, STARTER,
-                    MemberConfiguration.class, new PropertyCondition.Member(),
-                    ClientConfiguration.class, new PropertyCondition.Client(),
-                    CoordinationConfiguration.class, new PropertyCondition.CoordinationEnabled(),
-                    HealthConfiguration.class, new PropertyCondition.HealthEnabled());
+                    LockstepAutoConfiguration.class,
+                    STARTER,
+                    TracingConfiguration.class,
+                    STARTER,
+                    MemberConfiguration.class,
+                    new PropertyCondition.Member(),
+                    ClientConfiguration.class,
+                    new PropertyCondition.Client(),
+                    CoordinationConfiguration.class,
+                    new PropertyCondition.CoordinationEnabled(),
+                    HealthConfiguration.class,
+                    new PropertyCondition.HealthEnabled());
 
     private final ConfigurableEnvironment environment;
 

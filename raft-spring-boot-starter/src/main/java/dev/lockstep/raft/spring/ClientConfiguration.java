@@ -2,9 +2,11 @@ package dev.lockstep.raft.spring;
 
 import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.config.HostConfig;
+import dev.lockstep.raft.metrics.micrometer.MicrometerTracing;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.SearchStrategy;
 import org.springframework.context.annotation.Bean;
@@ -33,14 +35,15 @@ final class ClientConfiguration {
 
     @Bean
     @ConditionalOnMissingBean(name = "lockstepGroups", search = SearchStrategy.CURRENT)
-    RaftGroups lockstepGroups(RaftClient client) {
-        return client::group;
+    RaftGroups lockstepGroups(RaftClient client, ObjectProvider<MicrometerTracing> tracing) {
+        MicrometerTracing tracer = tracing.getIfUnique();
+        return tracer == null ? client::group : name -> tracer.wrap(client.group(name));
     }
 
     /** An AOT build defines the member's beans too, and one of them has the usual name. */
     @Bean(AOT_GROUPS)
     @Conditional(AotBuild.class)
-    RaftGroups aotGroups(RaftClient client) {
-        return lockstepGroups(client);
+    RaftGroups aotGroups(RaftClient client, ObjectProvider<MicrometerTracing> tracing) {
+        return lockstepGroups(client, tracing);
     }
 }

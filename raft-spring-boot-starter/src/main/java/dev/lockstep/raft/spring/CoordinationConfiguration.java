@@ -2,6 +2,7 @@ package dev.lockstep.raft.spring;
 
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.metrics.micrometer.MicrometerMetrics;
+import dev.lockstep.raft.metrics.micrometer.MicrometerTracing;
 import dev.lockstep.raft.node.RaftHost;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
@@ -30,6 +31,7 @@ final class CoordinationConfiguration {
             Environment environment,
             Optional<RaftHost> host,
             RaftGroups groups,
+            ObjectProvider<MicrometerTracing> tracing,
             ObjectProvider<MeterRegistry> registries) {
         Binder binder = Binder.get(environment);
         String group =
@@ -46,6 +48,7 @@ final class CoordinationConfiguration {
                 .ifBound(builder::maxHoldTime);
         binder.bind("lockstep.coordination.release-locks-of-ended-threads", Boolean.class)
                 .ifBound(builder::releaseLocksOfEndedThreads);
+        tracing.ifUnique(builder::tracer);
         if (host.isEmpty()) {
             registries.ifUnique(
                     registry ->

@@ -24,6 +24,7 @@ import org.springframework.core.env.ConfigurableEnvironment;
     MemberConfiguration.class,
     ClientConfiguration.class,
     CoordinationConfiguration.class,
+    TracingConfiguration.class,
     HealthConfiguration.class
 })
 public final class LockstepAutoConfiguration {

@@ -5,6 +5,7 @@ import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.metrics.micrometer.MicrometerMetrics;
+import dev.lockstep.raft.metrics.micrometer.MicrometerTracing;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.StateMachine;
@@ -93,7 +94,8 @@ final class MemberConfiguration implements DisposableBean {
     }
 
     @Bean
-    RaftGroups lockstepGroups(RaftHost host) {
+    RaftGroups lockstepGroups(RaftHost host, ObjectProvider<MicrometerTracing> tracing) {
+        MicrometerTracing tracer = tracing.getIfUnique();
         return name -> {
             RaftGroup group = host.group(name);
             if (group == null) {
@@ -103,7 +105,7 @@ final class MemberConfiguration implements DisposableBean {
                                 + "' is open; declare a state machine bean of that name. Open groups: "
                                 + host.groups().stream().map(RaftGroup::id).toList());
             }
-            return group;
+            return tracer == null ? group : tracer.wrap(group);
         };
     }
 

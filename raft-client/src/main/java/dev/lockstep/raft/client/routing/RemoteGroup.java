@@ -11,6 +11,7 @@ import dev.lockstep.raft.node.DirectCompletion;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.HistoryPinning;
 import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.runtime.request.DirectCalls;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -68,13 +69,14 @@ record RemoteGroup(
 
     @Override
     public CompletableFuture<RaftSession> openSession() {
+        boolean direct = completesDirectly();
         return call(
                 new Request.OpenSession(id.name(), NONCES.nextLong()),
                 response -> {
                     Response.Session opened = (Response.Session) response;
                     client.ticker().fitTimeout(opened.timeoutMillis());
                     client.ticker().speedUp();
-                    RemoteSession session = new RemoteSession(id.name(), opened, client, isDirect);
+                    RemoteSession session = new RemoteSession(id.name(), opened, client, direct);
                     client.sessions().add(session);
                     return session;
                 });
@@ -122,7 +124,11 @@ record RemoteGroup(
     }
 
     private <T> CompletableFuture<T> call(Request.ToGroup request, Function<Response, T> mapper) {
-        return client.call(request, pin, mapper, response -> {}, isDirect);
+        return client.call(request, pin, mapper, response -> {}, completesDirectly());
+    }
+
+    private boolean completesDirectly() {
+        return isDirect || DirectCalls.isActive();
     }
 
     private Request.Propose proposal(Payload command) {

@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.node.DirectCompletion;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.spi.CallTracer;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.ReadLevel;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -47,6 +49,7 @@ public final class Connection {
     static final long GRACE_NANOS = 500_000_000;
 
     private final GroupClient group;
+    private final CallTracer tracer;
     private final Clock clock;
     private final long timeoutNanos;
     private final @Nullable Workers workers;
@@ -72,6 +75,12 @@ public final class Connection {
 
     /** Creates a connection that runs on daemon threads, unless workers are given. */
     public Connection(GroupClient group, Clock clock, @Nullable Workers workers) {
+        this(group, clock, workers, CallTracer.NONE);
+    }
+
+    public Connection(
+            GroupClient group, Clock clock, @Nullable Workers workers, CallTracer tracer) {
+        this.tracer = tracer;
         this.clock = clock;
         this.workers = workers;
         timeoutNanos = group.callTimeout().toNanos();
@@ -145,10 +154,46 @@ public final class Connection {
         return result;
     }
 
+    /** Applies a command of the application like {@link #submit}, in a span. */
+    public <T> CompletableFuture<T> submitTraced(Payload command, Function<Payload, T> decode) {
+        return traced("propose", () -> submit(command, decode));
+    }
+
+    /** Performs a linearizable read for the application, in a span. */
+    public CompletableFuture<Stamped> readTraced(Payload query) {
+        return traced("read", () -> read(query));
+    }
+
+    /** Runs a call of the application in a span. Cancelling the result does not reach the call. */
+    public <T> CompletableFuture<T> traced(String operation, Supplier<CompletableFuture<T>> call) {
+        CallTracer.Span span = startSpan(operation, null);
+        try {
+            return ending(span, call.get());
+        } catch (RuntimeException e) {
+            span.end(e);
+            throw e;
+        }
+    }
+
+    public CallTracer.Span startSpan(String operation, @Nullable String name) {
+        return tracer.equals(CallTracer.NONE)
+                ? CallTracer.Span.NONE
+                : tracer.start(group.id(), operation, name);
+    }
+
+    private static <T> CompletableFuture<T> ending(
+            CallTracer.Span span, CompletableFuture<T> call) {
+        return span.equals(CallTracer.Span.NONE)
+                ? call
+                : call.whenComplete((value, failure) -> span.end(failure));
+    }
+
     /** Applies a command like {@link #submit}, and returns a future for the application. */
     public <T> CompletableFuture<T> submitAsync(Payload command, Function<Payload, T> decode) {
         CompletableFuture<T> result = new CompletableFuture<>();
-        CompletableFuture<T> copy = expose(result);
+        CallTracer.Span span = startSpan("propose", null);
+        CompletableFuture<T> copy =
+                expose(ending(span, result), () -> span.end(new CancellationException()));
         var write = new SessionChannel.Write<>(lastSucceeded.get(), command, decode, result, copy);
         dispatch(() -> session.submit(write, true));
         return copy;
@@ -295,17 +340,19 @@ public final class Connection {
 
     /** Also runs {@code abandoned} if the application cancels or completes the copy itself. */
     public <T> CompletableFuture<T> expose(CompletableFuture<T> future, Runnable abandoned) {
+        Executor context = tracer.captureContext();
+        Executor delivery = task -> callbacks.execute(() -> context.execute(task));
         CompletableFuture<T> copy = new CallbackFuture<>(callbacks, null);
         when(
                 future,
                 value ->
-                        callbacks.execute(
+                        delivery.execute(
                                 () -> {
                                     if (!copy.complete(value)) {
                                         abandoned.run();
                                     }
                                 }),
-                failure -> callbacks.execute(() -> copy.completeExceptionally(failure)));
+                failure -> delivery.execute(() -> copy.completeExceptionally(failure)));
         always(
                 copy,
                 () -> {

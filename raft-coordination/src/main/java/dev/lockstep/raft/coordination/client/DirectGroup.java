@@ -18,21 +18,22 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A view of a local group whose futures bypass the host's callback executor, because blocking calls
- * may occupy all of its threads.
+ * A view of a local or wrapped group whose futures bypass the callback executor, because blocking
+ * calls may occupy all of its threads.
  */
-public final class DirectGroup implements GroupClient {
+public sealed class DirectGroup implements GroupClient {
     private final GroupClient group;
 
     private DirectGroup(GroupClient group) {
         this.group = group;
     }
 
-    /** Returns a view of a local group. A remote group has its own, and is returned as it is. */
+    /** Returns a view of a group. A remote group has its own, and is returned as it is. */
     public static GroupClient of(GroupClient group) {
-        return group instanceof DirectCompletion || group instanceof HistoryPinning
-                ? group
-                : new DirectGroup(group);
+        if (group instanceof DirectCompletion) {
+            return group;
+        }
+        return group instanceof HistoryPinning ? new Pinning(group) : new DirectGroup(group);
     }
 
     @Override
@@ -88,6 +89,17 @@ public final class DirectGroup implements GroupClient {
     @Override
     public CompletableFuture<EventPage> nextEvents(String topicPrefix, long afterIndex) {
         return DirectCalls.start(() -> group.nextEvents(topicPrefix, afterIndex));
+    }
+
+    private static final class Pinning extends DirectGroup implements HistoryPinning {
+        Pinning(GroupClient group) {
+            super(group);
+        }
+
+        @Override
+        public GroupClient pinned() {
+            return new Pinning(HistoryPinning.pin(super.group));
+        }
     }
 
     private record DirectSession(RaftSession session) implements RaftSession {

@@ -4,7 +4,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts calls to local groups whose futures bypass the host's callback executor. It serves
+ * Starts calls whose futures bypass the callback executor of the host or remote client. It serves
  * libraries whose blocking methods may be called on that executor. The calls are marked through the
  * thread that starts them, so the mark also passes through an application's wrapper of a group.
  */
@@ -13,7 +13,7 @@ public final class DirectCalls {
 
     private DirectCalls() {}
 
-    /** Starts calls whose futures complete on host threads, where no stage may block. */
+    /** Starts calls whose futures complete on library threads, where no stage may block. */
     public static <T> T start(Supplier<T> calls) {
         Boolean outer = ACTIVE.get();
         ACTIVE.set(true);
@@ -24,7 +24,8 @@ public final class DirectCalls {
         }
     }
 
-    static boolean isActive() {
+    /** Returns whether the current thread is inside {@link #start}. */
+    public static boolean isActive() {
         return ACTIVE.get() != null;
     }
 }
