@@ -3,8 +3,8 @@
 ARG BASE=eclipse-temurin:25-jre
 FROM ${BASE}
 
-# A new volume takes its owner from this directory.
-RUN ["install", "-d", "-o", "10001", "-g", "10001", "/data"]
+# A new volume takes its owner and mode from this directory.
+RUN ["install", "-d", "-m", "0750", "-o", "10001", "-g", "10001", "/data"]
 VOLUME /data
 
 ENV LOCKSTEP_DATA=/data \
