@@ -278,8 +278,8 @@ tests:
 
   - interval: 1m
     input_series:
-      - {series: 'lockstep_certificate_left_seconds{instance="n1"}', values: 2592000x20}
-      - {series: 'lockstep_certificate_left_seconds{instance="n2"}', values: 605400-60x20}
+      - {series: 'lockstep_certificate_left_seconds{instance="n1"}', values: 388800x20}
+      - {series: 'lockstep_certificate_left_seconds{instance="n2"}', values: 346200-60x20}
     alert_rule_test:
       - alertname: LockstepCertificateExpiring
         eval_time: 19m
