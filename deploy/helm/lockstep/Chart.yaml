@@ -1,0 +1,7 @@
+apiVersion: v2
+name: lockstep
+description: A cluster of Lockstep's key-value server, or of a service that embeds Lockstep
+type: application
+version: 0.5.0
+appVersion: 0.5.0
+kubeVersion: ">=1.27.0-0"

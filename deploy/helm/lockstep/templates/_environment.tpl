@@ -1,0 +1,86 @@
+{{/* A node's variables. Takes the context that statefulsets.yaml builds. */}}
+{{- define "lockstep.environment" -}}
+{{- $v := .Values -}}
+- name: LOCKSTEP_NODE
+  valueFrom:
+    fieldRef: {fieldPath: metadata.name}
+- name: LOCKSTEP_CLUSTER
+  value: {{ include "lockstep.cluster" . | quote }}
+- name: LOCKSTEP_PEERS # one entry for each node
+  value: {{ include "lockstep.peers" . }}
+{{- if $v.witness.enabled }}
+- name: LOCKSTEP_WITNESSES
+  value: {{ .Release.Name }}-witness-0
+{{- end }}
+{{- if or .witness (eq $v.application "kv") }}
+- name: LOCKSTEP_FOUNDERS # stays the same when the cluster grows
+  value: {{ include "lockstep.founders" . }}
+- name: LOCKSTEP_DATA
+  value: /data/raft
+- name: LOCKSTEP_REDIS_PORT
+  value: "{{ $v.service.port }}"
+- name: LOCKSTEP_HTTP_PORT
+  value: "{{ $v.admin.port }}"
+{{- else }}
+- name: RAFT_FOUNDERS # not a configuration key, so the loader would refuse it with the prefix LOCKSTEP_
+  value: {{ include "lockstep.founders" . }}
+- name: LOCKSTEP_STORAGE_DIRECTORY
+  value: /data/raft
+- name: LOCKSTEP_ADMIN_LISTEN
+  value: 0.0.0.0:{{ $v.admin.port }}
+{{- end }}
+{{- if ne $v.zoneSpread "none" }}
+- name: LOCKSTEP_ZONE # empty unless Kubernetes copies this label from the pod's machine
+  valueFrom:
+    fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
+{{- end }}
+{{- if .claims.backups }}
+- name: LOCKSTEP_BACKUP_DIRECTORY
+  value: /backups
+- name: LOCKSTEP_BACKUP_INTERVAL
+  value: {{ $v.backups.interval }}
+- name: LOCKSTEP_BACKUP_KEEP
+  value: "{{ int $v.backups.keep }}"
+{{- end }}
+- name: LOCKSTEP_TRANSPORT_BIND_ADDRESS # the pod's own name may not resolve yet
+  value: 0.0.0.0:7100
+{{- if .secrets.tls }}
+{{- $file := ternary "$(LOCKSTEP_NODE)" "tls" $v.tls.perNode }}
+- name: LOCKSTEP_TLS_CERTIFICATE
+  value: /etc/lockstep-tls/{{ $file }}.crt
+- name: LOCKSTEP_TLS_KEY
+  value: /etc/lockstep-tls/{{ $file }}.key
+- name: LOCKSTEP_TLS_TRUSTED
+  value: /etc/lockstep-tls/ca.crt
+{{- else }}
+- name: LOCKSTEP_{{ if ne $v.application "kv" }}TRANSPORT_{{ end }}PLAINTEXT # relies on the NetworkPolicy
+  value: "true"
+{{- end }}
+{{- if .secrets.password }}
+- name: LOCKSTEP_REQUIREPASS_FILE
+  value: /etc/lockstep-password/password
+{{- end }}
+{{- if .secrets.redis }}
+- name: LOCKSTEP_REDIS_TLS_CERTIFICATE
+  value: /etc/lockstep-redis/tls.crt
+- name: LOCKSTEP_REDIS_TLS_KEY
+  value: /etc/lockstep-redis/tls.key
+{{- end }}
+- name: LOCKSTEP_ADMIN_ADVERTISE
+  value: http://$(LOCKSTEP_NODE).{{ .name }}-peers:{{ $v.admin.port }}
+- name: LOCKSTEP_ADMIN_TOKEN_FILE
+  value: /etc/lockstep/token
+- name: LOCKSTEPCTL_ENDPOINTS # for the lockstep command in the pod
+  value: localhost:{{ $v.admin.port }}
+- name: LOCKSTEPCTL_TOKEN_FILE
+  value: /etc/lockstep/token
+- name: JAVA_TOOL_OPTIONS
+  value: {{ quote $v.javaOptions }}
+{{- range $key, $value := $v.config }}
+- name: LOCKSTEP_{{ regexReplaceAll "[.-]" $key "_" | upper | trimPrefix "LOCKSTEP_" }}
+  value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
+{{- end }}
+{{- with .own.env }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,118 @@
+{{/* The spec of a node's pod. Takes the context that statefulsets.yaml builds. */}}
+{{- define "lockstep.pod" -}}
+{{- $v := .Values -}}
+terminationGracePeriodSeconds: {{ ternary 1 $v.terminationGracePeriodSeconds $v.restore.enabled }}
+automountServiceAccountToken: {{ not (empty .own.serviceAccountName) }}
+enableServiceLinks: false
+securityContext: {{- toYaml $v.podSecurityContext | nindent 2 }}
+{{- with $v.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- with .own.serviceAccountName }}
+serviceAccountName: {{ quote . }}
+{{- end }}
+{{- include "lockstep.placement" . }}
+containers:
+  - name: kv
+    image: {{ .image }}
+    imagePullPolicy: {{ $v.image.pullPolicy }}
+    {{- if $v.restore.enabled }}
+    command: [sleep, infinity]
+    {{- else }}
+    {{- include "lockstep.server" . | nindent 4 }}
+    {{- end }}
+    resources: {{- toYaml .own.resources | nindent 6 }}
+    securityContext:
+      allowPrivilegeEscalation: false
+      readOnlyRootFilesystem: true
+      capabilities:
+        drop: [ALL]
+    volumeMounts:
+      - {name: data, mountPath: /data}
+      {{- if .claims.backups }}
+      - {name: backups, mountPath: /backups}
+      {{- end }}
+      {{- range $name, $secret := .secrets }}{{ if $secret }}
+      - {name: {{ $name }}, mountPath: /etc/lockstep{{ if ne $name "token" }}-{{ $name }}{{ end }}, readOnly: true}
+      {{- end }}{{ end }}
+      - {name: tmp, mountPath: /tmp} # Netty unpacks its native library here
+      {{- with .own.volumeMounts }}{{ toYaml . | nindent 6 }}{{ end }}
+volumes:
+  {{- range $name, $secret := .secrets }}{{ if $secret }}
+  - name: {{ $name }}
+    secret: {secretName: {{ quote $secret }}, defaultMode: 0440}
+  {{- end }}{{ end }}
+  - name: tmp
+    emptyDir: {}
+  {{- with .own.volumes }}{{ toYaml . | nindent 2 }}{{ end }}
+{{- end }}
+
+{{- define "lockstep.server" -}}
+env: {{- include "lockstep.environment" . | nindent 2 }}
+{{- range $field, $value := pick .own "command" "args" "envFrom" }}{{ if $value }}
+{{ $field }}: {{- toYaml $value | nindent 2 }}
+{{- end }}{{ end }}
+ports:
+  {{- if not .witness }}
+  - {name: {{ include "lockstep.clientPort" . }}, containerPort: {{ .Values.service.port }}}
+  {{- end }}
+  - {name: raft, containerPort: 7100}
+  - {name: admin, containerPort: {{ .Values.admin.port }}}
+startupProbe: # the port opens after log recovery; allow ten minutes
+  httpGet: {path: /live, port: admin}
+  periodSeconds: 2
+  timeoutSeconds: 2
+  failureThreshold: 300
+livenessProbe:
+  httpGet: {path: /live, port: admin}
+  periodSeconds: 10
+  timeoutSeconds: 5
+  failureThreshold: 6
+readinessProbe: # an election does not take the pods out of service
+  httpGet: {path: /ready, port: admin}
+  periodSeconds: 2
+  timeoutSeconds: 2
+  failureThreshold: 4
+{{- end }}
+
+{{/* Applies to a restore too, since a new volume may be bound to the machine of its first pod. */}}
+{{- define "lockstep.placement" }}
+{{- $v := .Values }}
+{{- range $field := list "nodeSelector" "tolerations" }}{{ with get $.own $field | default (get $v $field) }}
+{{ $field }}: {{- toYaml . | nindent 2 }}
+{{- end }}{{ end }}
+{{- with $v.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
+{{- if ne $v.antiAffinity "none" }}
+affinity:
+  podAntiAffinity: # two voters on one machine would fail together
+    {{- if eq $v.antiAffinity "required" }}
+    requiredDuringSchedulingIgnoredDuringExecution:
+      - topologyKey: kubernetes.io/hostname
+        labelSelector: {{- include "lockstep.selector" . | nindent 10 }}
+    {{- else }}
+    preferredDuringSchedulingIgnoredDuringExecution:
+      - weight: 100
+        podAffinityTerm:
+          topologyKey: kubernetes.io/hostname
+          labelSelector: {{- include "lockstep.selector" . | nindent 12 }}
+    {{- end }}
+{{- end }}
+{{- if ne $v.zoneSpread "none" }}
+topologySpreadConstraints:
+  - topologyKey: topology.kubernetes.io/zone
+    maxSkew: 1
+    {{- if eq $v.zoneSpread "required" }}
+    whenUnsatisfiable: DoNotSchedule
+    {{- /* With fewer zones, one holds a majority. The witness may have the third to itself. */}}
+    minDomains: {{ empty $v.witness.nodeSelector | ternary 3 2 }}
+    {{- else }}
+    whenUnsatisfiable: ScheduleAnyway
+    {{- end }}
+    labelSelector: {{- include "lockstep.selector" . | nindent 6 }}
+{{- end }}
+{{- end }}

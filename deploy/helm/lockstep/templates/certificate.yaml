@@ -1,0 +1,15 @@
+{{- if .Values.tls.certManager.issuerRef }}
+# The pods of a StatefulSet mount the same Secrets, so one certificate names all nodes.
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata:
+  name: {{ .Release.Name }}
+spec:
+  secretName: {{ include "lockstep.tlsSecret" . }}
+  commonName: {{ .Release.Name }}-0
+  dnsNames: [{{ include "lockstep.nodes" . }}]
+  duration: {{ .Values.tls.certManager.duration }}
+  usages: [digital signature, server auth, client auth]
+  privateKey: {algorithm: ECDSA, size: 256, encoding: PKCS8, rotationPolicy: Always}
+  issuerRef: {{- toYaml .Values.tls.certManager.issuerRef | nindent 4 }}
+{{- end }}

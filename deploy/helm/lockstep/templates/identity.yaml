@@ -1,0 +1,10 @@
+# Later upgrades read these. Like the volumes that it describes, it outlives the release.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ .Release.Name }}-identity
+  annotations: {helm.sh/resource-policy: keep}
+data:
+  cluster: {{ include "lockstep.cluster" . | quote }}
+  founders: {{ include "lockstep.founders" . }}
+  restoring: {{ ternary "true" "" .Values.restore.enabled | quote }}

@@ -1,0 +1,16 @@
+{{- if .Values.podMonitor.enabled }}
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{- toYaml .Values.podMonitor.labels | nindent 4 }}
+spec:
+  selector: {{- include "lockstep.selector" . | nindent 4 }}
+  podMetricsEndpoints:
+    - port: admin
+      path: /metrics
+      interval: {{ .Values.podMonitor.interval }}
+      relabelings:
+        - {action: replace, targetLabel: job, replacement: {{ .Release.Namespace }}/{{ .Release.Name }}}
+        - {action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
+{{- end }}

@@ -1,0 +1,30 @@
+{{- range include "lockstep.statefulSets" . | splitList " " }}
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ . }}-peers
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true # nodes must find each other before they are ready
+  selector:
+    app.kubernetes.io/name: lockstep-{{ . }}
+  ports:
+    - {name: raft, port: 7100, targetPort: raft}
+    - {name: admin, port: {{ $.Values.admin.port }}, targetPort: admin}
+---
+{{- end }}
+{{- $port := include "lockstep.clientPort" . }}
+# For clients. Every ready node serves reads and writes.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}
+  {{- with .Values.service.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  type: {{ .Values.service.type }}
+  selector:
+    app.kubernetes.io/name: lockstep-{{ .Release.Name }}
+  ports:
+    - {name: {{ $port }}, port: {{ .Values.service.port }}, targetPort: {{ $port }}}

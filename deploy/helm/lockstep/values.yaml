@@ -1,0 +1,98 @@
+# README.md describes each value. Objects and nodes are named after the release: kv has the pods kv-0, kv-1 and kv-2.
+application: kv # or custom, for your own service
+image:
+  repository: lockstep-kv # built from examples/kv/Dockerfile
+  tag: local
+  digest: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+replicas: 3 # without the witness
+cluster: "" # default: as installed, at first the release's name
+founders: [] # default: as installed, at first all nodes
+removedMembers: [] # the nodes that an upgrade may stop, after `lockstep members remove`
+config: {} # further configuration keys, such as election-timeout: 2s
+
+storage:
+  size: 10Gi # 4 GiB plus six times the state
+  storageClass: ""
+backups:
+  enabled: true
+  interval: 1h
+  keep: 24
+  size: 25Gi # keep + 1 times the state
+  storageClass: ""
+restore:
+  enabled: false # idle pods on the nodes' volumes; delete the StatefulSets before you change this
+
+antiAffinity: required # or preferred, or none
+zoneSpread: none # or preferred, or required
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+
+witness: # the pod RELEASE-witness-0, in a StatefulSet of its own
+  enabled: false
+  image: "" # an image of the KV server; default: the nodes' image
+  storage:
+    size: 5Gi
+    storageClass: ""
+  resources:
+    requests: {cpu: 100m, memory: 512Mi}
+    limits: {memory: 512Mi}
+  nodeSelector: {}
+  tolerations: []
+
+tls: # between nodes; either source turns it on
+  existingSecret: "" # ca.crt, tls.key, and a tls.crt with the name DNS:NODE for every node
+  perNode: false # the Secret has NODE.crt and NODE.key instead
+  certManager:
+    issuerRef: {} # name, kind and group
+    duration: 2160h
+admin:
+  port: 8080
+  existingSecret: "" # with the key token; default: generates RELEASE-admin
+password: # of Redis clients
+  generate: false # generates RELEASE-password
+  existingSecret: "" # with the key password
+service:
+  type: ClusterIP
+  port: 6379
+  annotations: {}
+  tlsSecret: "" # tls.crt and tls.key, for Redis clients
+networkPolicy:
+  enabled: true
+  allowOpenPeerPort: false # permits running with neither the policy nor TLS
+  clients: [] # admitted besides the pods of this namespace
+  monitoringNamespace: monitoring
+
+podMonitor:
+  enabled: false
+  interval: 15s
+  labels: {}
+alerts:
+  enabled: false
+  labels: {}
+
+resources: # no CPU limit: throttling delays heartbeats
+  requests: {cpu: "1", memory: 2Gi}
+  limits: {memory: 2Gi}
+javaOptions: -XX:MaxRAMPercentage=50 # leaves memory for direct buffers and the page cache
+minReadySeconds: 10
+terminationGracePeriodSeconds: 30 # a node may take 20 s to hand over and finish its requests
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+serviceAccountName: ""
+podLabels: {}
+podAnnotations: {}
+command: []
+args: []
+env: []
+envFrom: []
+volumes: []
+volumeMounts: []
