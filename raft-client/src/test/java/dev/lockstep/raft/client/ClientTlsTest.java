@@ -64,6 +64,25 @@ class ClientTlsTest {
     }
 
     @Test
+    void renewalKeepsTheCertificateAndDropsTheOldTokensRights() throws Exception {
+        Authorizer authorizer =
+                (caller, group, operation) ->
+                        caller.name().equals("CN=billing") && !caller.hasToken("barred");
+        String seed =
+                cluster.serve(
+                        "n1",
+                        ClientServer.builder()
+                                .tls(host.withTrusted(clientCa))
+                                .authorizer(authorizer));
+        RaftClient client = cluster.client(seeded(seed).tls(billing).token("old"));
+        client.group("g").propose(X).get();
+        client.renewToken("new");
+        assertThat(client.group("g").propose(X).get().asLong()).isEqualTo(2);
+        client.renewToken("barred");
+        assertThat(failure(client.group("g").propose(X))).hasMessageContaining("not authorized");
+    }
+
+    @Test
     void clientCertificateIsAcceptedOnlyOnTheClientPort() throws Exception {
         String seed =
                 cluster.serve(

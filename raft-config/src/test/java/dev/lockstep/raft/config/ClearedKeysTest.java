@@ -32,6 +32,17 @@ class ClearedKeysTest {
     }
 
     @Test
+    void adminGuardsCannotBeClearedBeyondLoopback() {
+        for (String key : List.of("admin.token", "admin.token-file", "admin.tls.key-store")) {
+            ConfigLoader loader =
+                    minimal()
+                            .map(Map.of("admin.listen", "0.0.0.0:0", key, "x"))
+                            .map(Map.of(key, ""));
+            assertThatThrownBy(loader::load).hasMessageContainingAll(key, "without that guard");
+        }
+    }
+
+    @Test
     void tokenIsClearedOnlyOnLoopbackOrWithItsPort() {
         ConfigLoader loader =
                 minimal()

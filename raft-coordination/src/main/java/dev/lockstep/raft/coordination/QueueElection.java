@@ -115,12 +115,15 @@ final class QueueElection implements LeaderElection {
         }
 
         private void report() {
-            feed.delivered();
             scheduled.set(false);
             Payload status = latest;
-            if (!closed && !status.equals(reported)) {
-                reported = status;
-                observer.accept(decode(status));
+            try {
+                if (!closed && !status.equals(reported)) {
+                    reported = status;
+                    observer.accept(decode(status));
+                }
+            } finally {
+                feed.delivered();
             }
         }
     }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,6 +17,10 @@ import org.slf4j.LoggerFactory;
 /** The locks that a client's threads hold. Finds those whose thread has ended. Thread-safe. */
 final class ThreadHolds {
     private static final Logger LOG = LoggerFactory.getLogger(ThreadHolds.class);
+
+    /** The threads that run a main method: the JVM's, Spring DevTools' and Maven exec:java's. */
+    private static final Pattern MAIN_THREAD =
+            Pattern.compile("main|restartedMain|.+\\.main\\(\\)");
 
     private final Map<Holder, Hold> holds = new ConcurrentHashMap<>();
     private final AtomicBoolean scheduled = new AtomicBoolean();
@@ -65,7 +70,7 @@ final class ThreadHolds {
     private void threadEnded(Holder holder, Permits.Handle handle) {
         String thread = holder.thread().getName();
         // A main method may lock, start a service that must run only once, and return.
-        if (releases && !thread.equals("main")) {
+        if (releases && !MAIN_THREAD.matcher(thread).matches()) {
             handle.revoke("its thread '" + thread + "' ended without unlocking");
         } else {
             LOG.warn(

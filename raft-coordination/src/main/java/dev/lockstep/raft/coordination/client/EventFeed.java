@@ -8,7 +8,9 @@ import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.HistoryPinning;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,8 +35,8 @@ public final class EventFeed implements Feed {
     private volatile @Nullable CompletableFuture<EventPage> parked;
     private volatile long index;
 
-    /** The index before the oldest update that the consumer holds back, if any. */
-    private volatile long heldIndex = Long.MAX_VALUE;
+    /** The index before each unfinished delivery, oldest first. */
+    private final Queue<Long> heldIndexes = new ConcurrentLinkedQueue<>();
 
     private long delayNanos = MIN_DELAY_NANOS;
     private boolean warned;
@@ -75,22 +77,25 @@ public final class EventFeed implements Feed {
 
     /** Counts the feed as behind, from the update being consumed until {@link #delivered}. */
     public void deliveryPending() {
-        heldIndex = index;
+        heldIndexes.add(index);
     }
 
+    /** Ends the oldest pending delivery. */
     public void delivered() {
-        heldIndex = Long.MAX_VALUE;
+        heldIndexes.remove();
     }
 
     @Override
     public long index() {
-        return Math.min(index, heldIndex);
+        long latest = index;
+        Long held = heldIndexes.peek();
+        return held == null ? latest : Math.min(latest, held);
     }
 
     @Override
     public @Nullable CompletableFuture<?> poll() {
         CompletableFuture<?> latest = parked;
-        return heldIndex == Long.MAX_VALUE ? latest : null;
+        return heldIndexes.isEmpty() ? latest : null;
     }
 
     private void stop() {

@@ -2,6 +2,7 @@ package dev.lockstep.raft.coordination.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.state.CoordinationMachine;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.model.RaftOptions;
@@ -71,8 +72,12 @@ public final class CoordinationSimulation implements AutoCloseable {
     }
 
     public SimulatedClient client(Duration leaseTtl) {
+        return client(Coordination.builder().leaseTtl(leaseTtl));
+    }
+
+    SimulatedClient client(Coordination.Builder builder) {
         SimulatedClient client =
-                new SimulatedClient(this, newProcess("client" + clients.size()), leaseTtl);
+                new SimulatedClient(this, newProcess("client" + clients.size()), builder);
         clients.add(client);
         return client;
     }

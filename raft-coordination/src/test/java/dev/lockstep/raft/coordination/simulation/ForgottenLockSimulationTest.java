@@ -14,6 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks the ways in which one lock ends without its holder's call, while the lease goes on. */
 class ForgottenLockSimulationTest {
@@ -129,12 +130,28 @@ class ForgottenLockSimulationTest {
     }
 
     @Test
-    void permitsAndLocksOfMainOutliveTheirThread() throws InterruptedException {
+    void lockOutlivesItsThreadIfTheReleaseIsOff() throws InterruptedException {
+        SimulatedClient keeper =
+                simulation.client(
+                        Coordination.builder()
+                                .leaseTtl(LEASE_TTL)
+                                .releaseLocksOfEndedThreads(false));
+        SimulatedThread thread = keeper.spawn(keeper.coordination().lock("job")::lock);
+        simulation.await("the thread ends", thread::isDone);
+        thread.join();
+        CompletableFuture<Permit> next = acquire(other, LockKind.LOCK);
+        simulation.pass(LEASE_TTL.multipliedBy(3));
+        assertThat(next).isNotDone();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"main", "restartedMain", "com.example.App.main()"})
+    void permitsAndLocksOfMainOutliveTheirThread(String name) throws InterruptedException {
         Permit permit =
                 holder.call(
                         () -> holder.coordination().lock("kept").tryAcquire(LIMIT).orElseThrow());
         SimulatedThread thread = holder.spawn(holder.coordination().lock("job")::lock);
-        thread.setName("main");
+        thread.setName(name);
         simulation.await("the thread ends", thread::isDone);
         thread.join();
         CompletableFuture<Permit> next = acquire(other, LockKind.LOCK);

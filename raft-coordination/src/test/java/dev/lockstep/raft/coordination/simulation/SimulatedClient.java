@@ -22,14 +22,14 @@ public final class SimulatedClient {
     private final Coordination coordination;
 
     SimulatedClient(
-            CoordinationSimulation simulation, SimulatedProcess process, Duration leaseTtl) {
+            CoordinationSimulation simulation,
+            SimulatedProcess process,
+            Coordination.Builder builder) {
         this.simulation = simulation;
         this.process = process;
         link = new ClientLink(simulation, process);
         coordination =
-                Coordination.builder()
-                        .leaseTtl(leaseTtl)
-                        .clock(process.clock())
+                builder.clock(process.clock())
                         .workers(new SuspendingWorkers(process))
                         .connect(link.group());
     }
