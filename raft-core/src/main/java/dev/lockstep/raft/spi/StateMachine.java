@@ -22,8 +22,12 @@ import org.jspecify.annotations.Nullable;
  * <h2>Threads</h2>
  *
  * <p>An instance belongs to one replica. Its methods are called by one thread at a time, and each
- * call happens-before the next, so they need no locking. The exception is {@link
- * #validateProposal}. To run slow queries on other threads, implement {@link #prepareQuery}.
+ * call happens-before the next, so they need no locking. The thread can change between calls.
+ *
+ * <p>The exceptions are {@link #validateProposal}, {@link #validateScheduledPayload}, {@link
+ * #isEssential}, {@link #isUpkeep} and {@link #quotas}, which run on any thread, concurrently with
+ * {@link #apply}. So do the objects that {@link #snapshot}, {@link #prepareQuery} and a {@link
+ * StateHasher} return. To run slow queries on other threads, implement {@link #prepareQuery}.
  *
  * <h2>Failures</h2>
  *

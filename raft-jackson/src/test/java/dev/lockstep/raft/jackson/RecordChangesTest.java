@@ -11,7 +11,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** One test for each row of "Change a record" in docs/guides/typed-state-machine.md. */
+/** One test for each row of "Change a record" in docs/reference/json.md. */
 class RecordChangesTest {
     enum Size {
         SMALL,
