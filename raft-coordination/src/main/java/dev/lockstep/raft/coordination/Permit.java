@@ -20,7 +20,8 @@ public interface Permit extends AutoCloseable {
 
     /**
      * Returns a future that completes if this permit is lost before it is released: its lease ends,
-     * the client closes, an operator revokes it, or its maximum hold time passes.
+     * the client closes, an operator revokes it, or its maximum hold time passes. In an election's
+     * callback, it also completes if another thread resigns while the callback runs.
      */
     CompletableFuture<Void> lost();
 

@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Turns acquisitions into the blocking and asynchronous calls of the public API. */
@@ -53,16 +54,14 @@ final class Permits {
     }
 
     Handle start(PermitRequest request, @Nullable Duration timeout) {
-        Acquisition acquisition = acquisitions.start(request, timeout);
+        Acquisition acquisition = acquisitions.start(request, timeout, maxHoldTime);
         // A candidate may wait for as long as its process runs.
         CallTracer.Span span =
                 request.queue().startsWith(PermitRequest.ELECTION)
                         ? CallTracer.Span.NONE
                         : connection.startSpan("acquire", request.name());
         metrics.measure(acquisition);
-        if (maxHoldTime != null) {
-            acquisitions.limitHold(acquisition, maxHoldTime);
-        }
+
         return new Handle(acquisition, span);
     }
 
@@ -111,10 +110,16 @@ final class Permits {
                 .held();
     }
 
+    /** A leader's callback, which also loses its leadership if another thread releases it. */
+    private record Work(Thread thread, CompletableFuture<Void> lost) {}
+
     /** An acquisition, which the application receives once it is granted. */
     final class Handle implements Permit {
         private final Acquisition acquisition;
         private final CallTracer.Span span;
+
+        /** Set while an election's callback runs. */
+        private volatile @Nullable Work work;
 
         private Handle(Acquisition acquisition, CallTracer.Span span) {
             this.span = span;
@@ -148,9 +153,27 @@ final class Permits {
             return acquisition.lossReason();
         }
 
+        void lead(Consumer<Permit> elected) {
+            work = new Work(Thread.currentThread(), acquisition.lost().copy());
+            try {
+                elected.accept(this);
+            } finally {
+                work = null;
+            }
+        }
+
+        private CompletableFuture<Void> release() {
+            Work running = work;
+            CompletableFuture<Void> ended = acquisitions.release(acquisition);
+            if (running != null && !running.thread().equals(Thread.currentThread())) {
+                connection.notifyLoss(running.lost());
+            }
+            return ended;
+        }
+
         void abandon() {
             span.end(new CancellationException());
-            CompletableFuture<Void> unused = acquisitions.release(acquisition);
+            CompletableFuture<Void> unused = release();
         }
 
         @Override
@@ -165,17 +188,21 @@ final class Permits {
 
         @Override
         public CompletableFuture<Void> lost() {
-            return connection.exposeLoss(acquisition.lost());
+            Work running = work;
+            return connection.exposeLoss(
+                    running != null && running.thread().equals(Thread.currentThread())
+                            ? running.lost()
+                            : acquisition.lost());
         }
 
         @Override
         public CompletableFuture<Void> releaseAsync() {
-            return connection.expose(acquisitions.release(acquisition));
+            return connection.expose(release());
         }
 
         @Override
         public void close() {
-            connection.awaitUpToTimeout(acquisitions.release(acquisition));
+            connection.awaitUpToTimeout(release());
         }
     }
 }

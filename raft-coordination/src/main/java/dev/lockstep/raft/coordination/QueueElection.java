@@ -154,7 +154,7 @@ final class QueueElection implements LeaderElection {
         private void lead(Permits.Handle handle) {
             try {
                 if (handle.isHeld()) {
-                    elected.accept(handle);
+                    handle.lead(elected);
                 }
                 Connection.always(handle.ended(), this::enqueue);
             } catch (RuntimeException | Error e) {

@@ -61,6 +61,27 @@ class CallbackIsolationTest {
     }
 
     @Test
+    void leaderThatWaitsForItsLossReturnsWhenAnotherThreadResigns() throws Exception {
+        BlockingQueue<Permit> leaderships = new LinkedBlockingQueue<>();
+        Semaphore returned = new Semaphore(0);
+        var candidate =
+                client.election("e")
+                        .join(
+                                "me",
+                                leadership -> {
+                                    leaderships.add(leadership);
+                                    leadership.lost().join();
+                                    returned.release();
+                                });
+        Permit first = leaderships.take();
+        first.close();
+        assertThat(leaderships.take().token()).isGreaterThan(first.token());
+        assertThat(first.lost()).as("outside the callback").isNotDone();
+        candidate.close();
+        returned.acquire(2);
+    }
+
+    @Test
     void listenerMayWaitForAFutureButNotForItsOwnEnd() {
         DistributedMap map = client.map("m");
         CompletableFuture<Subscription> watch = new CompletableFuture<>();

@@ -67,6 +67,19 @@ class ForgottenLockSimulationTest {
     }
 
     @Test
+    void holdTimeEndsDuringAPauseBeforeAnyTimerRuns() {
+        SimulatedClient paused = simulation.client(Duration.ofMinutes(10));
+        Permit permit = await(acquire(paused, LockKind.LOCK));
+        paused.process.pause();
+        simulation.pass(LIMIT.dividedBy(2));
+        assertThat(permit.isHeld()).isTrue();
+        simulation.pass(LIMIT);
+        assertThat(permit.isHeld()).isFalse();
+        paused.process.resume();
+        await(permit.lost());
+    }
+
+    @Test
     void revocationWaitsForAPausedHolderAcrossARestart() {
         SimulatedClient paused = simulation.client(Duration.ofMinutes(10));
         Permit first = await(acquire(paused, LockKind.ELECTION));

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.coordination.client.lease;
 
 import dev.lockstep.raft.coordination.state.lease.PermitRequest;
+import dev.lockstep.raft.spi.Clock;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -9,13 +10,19 @@ import org.jspecify.annotations.Nullable;
 public final class Acquisition {
     final PermitRequest request;
     final boolean waits;
+
+    /** 0 if there is no limit. */
+    final long maxHoldNanos;
+
+    private final Clock clock;
     final CompletableFuture<Boolean> granted = new CompletableFuture<>();
     final CompletableFuture<Void> ended = new CompletableFuture<>();
     final CompletableFuture<Void> lost = new CompletableFuture<>();
     volatile @Nullable KeptLease lease;
+    volatile long grantedNanos;
     volatile long token;
     volatile boolean released;
-    volatile String lossReason = "its lease ended";
+    volatile @Nullable String lossReason;
 
     // Confined to the loop.
     long sequence;
@@ -25,7 +32,9 @@ public final class Acquisition {
     /** The lease under which it was revoked before the response with its token arrived. */
     @Nullable KeptLease revokedUnder;
 
-    Acquisition(PermitRequest request, boolean waits) {
+    Acquisition(PermitRequest request, boolean waits, long maxHoldNanos, Clock clock) {
+        this.maxHoldNanos = maxHoldNanos;
+        this.clock = clock;
         this.request = request;
         this.waits = waits;
     }
@@ -46,14 +55,31 @@ public final class Acquisition {
 
     /** Returns why it was lost, as a clause that follows "because". */
     public String lossReason() {
-        return lossReason;
+        String reason = lossReason;
+        if (reason != null) {
+            return reason;
+        }
+        return exceedsHoldTime() ? holdTimeReason() : "its lease ended";
+    }
+
+    String holdTimeReason() {
+        return "it exceeded its maximum hold time of " + maxHoldNanos / 1_000_000 + " ms";
     }
 
     public long token() {
         return token;
     }
 
+    /** Reads the clock, because a holder can run before the timers do after a pause. */
     public boolean isHeld() {
+        return isGranted() && !exceedsHoldTime();
+    }
+
+    private boolean exceedsHoldTime() {
+        return maxHoldNanos > 0 && clock.nanoTime() - grantedNanos >= maxHoldNanos;
+    }
+
+    boolean isGranted() {
         // The lease no longer changes once there is a token.
         return token > 0 && Objects.requireNonNull(lease).isValid() && !released;
     }

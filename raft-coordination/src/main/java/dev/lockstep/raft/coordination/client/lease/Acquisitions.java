@@ -58,10 +58,16 @@ public final class Acquisitions {
     }
 
     /** Starts an acquisition. A null timeout waits without limit, and zero does not queue. */
-    public Acquisition start(PermitRequest request, @Nullable Duration timeout) {
+    public Acquisition start(
+            PermitRequest request, @Nullable Duration timeout, @Nullable Duration maxHoldTime) {
         long timeoutNanos =
                 timeout == null ? Long.MAX_VALUE : TimeUnit.NANOSECONDS.convert(timeout);
-        Acquisition acquisition = new Acquisition(request, timeoutNanos > 0);
+        Acquisition acquisition =
+                new Acquisition(
+                        request,
+                        timeoutNanos > 0,
+                        maxHoldTime == null ? 0 : maxHoldTime.toNanos(),
+                        connection.clock());
         connection.dispatch(() -> begin(acquisition, timeoutNanos));
         return acquisition;
     }
@@ -94,26 +100,20 @@ public final class Acquisitions {
         return CompletableFuture.anyOf(committed, acquisition.ended);
     }
 
-    /** Takes an acquisition from its holder once it has been granted for this long. */
-    public void limitHold(Acquisition acquisition, Duration maxHoldTime) {
-        Runnable expire =
-                () ->
-                        revoke(
-                                acquisition,
-                                "it exceeded its maximum hold time of "
-                                        + maxHoldTime.toMillis()
-                                        + " ms");
-        Connection.always(
-                acquisition.granted,
-                () -> {
-                    EventLoop.Cancellation timer = connection.after(maxHoldTime.toNanos(), expire);
-                    Connection.always(acquisition.ended, () -> connection.dispatch(timer::cancel));
-                });
+    /** Takes an acquisition from its holder at the end of its maximum hold time. */
+    private void limitHold(Acquisition acquisition) {
+        EventLoop.Cancellation timer =
+                connection
+                        .loop()
+                        .at(
+                                acquisition.grantedNanos + acquisition.maxHoldNanos,
+                                () -> revoke(acquisition, acquisition.holdTimeReason()));
+        Connection.always(acquisition.ended, () -> connection.dispatch(timer::cancel));
     }
 
     /** Reports a held acquisition as lost, and releases it. Must be called on the loop. */
     public void revoke(Acquisition acquisition, String reason) {
-        if (!acquisition.isHeld()) {
+        if (!acquisition.isGranted()) {
             return;
         }
         acquisition.lossReason = reason;
@@ -318,7 +318,11 @@ public final class Acquisitions {
         }
         unanswered.remove(acquisition.sequence);
         if (response > 0) {
+            acquisition.grantedNanos = connection.clock().nanoTime();
             acquisition.token = response;
+            if (acquisition.maxHoldNanos > 0) {
+                limitHold(acquisition);
+            }
             acquisition.granted.complete(true);
             if (under.equals(acquisition.revokedUnder)) {
                 revoke(acquisition, REVOKED);
