@@ -25,4 +25,7 @@ COPY --chown=0:10001 target/example-kv-*.jar /opt/kv/
 
 # Writes jvm.options. On Java 25 or later, it selects an AOT cache that this step trains.
 RUN ["java", "-cp", "/opt/kv/*:/opt/kv/lib/*", "dev.lockstep.examples.kv.demo.AotCache", "/opt/kv"]
+
+COPY --chown=0:10001 target/lockstep.jar /opt/lockstep/
+COPY --chown=0:10001 src/main/docker/lockstep /usr/local/bin/
 USER 10001:10001

@@ -61,6 +61,20 @@
             <scope>runtime</scope>
         </dependency>
         <dependency>
+            <!-- Only orders the build: the image contains lockstep.jar. -->
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-cli</artifactId>
+            <version>${project.version}</version>
+            <type>pom</type>
+            <scope>test</scope>
+            <exclusions>
+                <exclusion>
+                    <groupId>*</groupId>
+                    <artifactId>*</artifactId>
+                </exclusion>
+            </exclusions>
+        </dependency>
+        <dependency>
             <groupId>redis.clients</groupId>
             <artifactId>jedis</artifactId>
             <scope>test</scope>
@@ -104,6 +118,31 @@
 
     <build>
         <plugins>
+            <plugin>
+                <!-- Puts lockstep.jar into the Dockerfile's build context. -->
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-resources-plugin</artifactId>
+                <executions>
+                    <execution>
+                        <id>copy-command-line</id>
+                        <phase>package</phase>
+                        <goals>
+                            <goal>copy-resources</goal>
+                        </goals>
+                        <configuration>
+                            <outputDirectory>${project.build.directory}</outputDirectory>
+                            <resources>
+                                <resource>
+                                    <directory>../../raft-cli/target</directory>
+                                    <includes>
+                                        <include>lockstep.jar</include>
+                                    </includes>
+                                </resource>
+                            </resources>
+                        </configuration>
+                    </execution>
+                </executions>
+            </plugin>
             <plugin>
                 <!-- A jar with only a manifest, so that one java command starts the demo in every shell. -->
                 <groupId>org.apache.maven.plugins</groupId>

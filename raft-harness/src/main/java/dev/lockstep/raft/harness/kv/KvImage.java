@@ -63,7 +63,7 @@ public final class KvImage {
                 new ImageFromDockerfile()
                         .withBuildArg("BASE", base)
                         .withFileFromString(
-                                "Dockerfile", withoutAotCache(module.resolve("Dockerfile")))
+                                "Dockerfile", serverOnly(module.resolve("Dockerfile")))
                         .withFileFromTransferable(
                                 "target/example-kv-classes.jar",
                                 Transferable.of(jarOfDirectories(classPath)));
@@ -85,10 +85,10 @@ public final class KvImage {
         }
     }
 
-    /** Training is slow, and the jars of earlier releases lack the program for it. */
-    private static String withoutAotCache(Path dockerfile) throws IOException {
+    /** Omits the command line, which is not on the class path, and the AOT cache: training is slow, and the jars of earlier releases lack the program for it. */
+    private static String serverOnly(Path dockerfile) throws IOException {
         return Files.readString(dockerfile)
-                .replaceAll("(?m)^RUN .*AotCache.*$", "")
+                .replaceAll("(?m)^(RUN .*AotCache|COPY .*/lockstep).*$", "")
                 .replace("\"@/opt/kv/jvm.options\", ", "");
     }
 

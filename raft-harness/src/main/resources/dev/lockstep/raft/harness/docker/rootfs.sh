@@ -3,6 +3,7 @@
 # so that no image has to be pulled.
 #   rootfs.sh jre      a Java runtime, linked from JAVA_HOME or the JDK on the PATH
 #   rootfs.sh tools    the programs that inject faults
+# Further arguments name more programs to include.
 set -euo pipefail
 umask 022
 PATH=${JAVA_HOME:+$JAVA_HOME/bin:}$PATH:/usr/sbin:/sbin
@@ -35,7 +36,7 @@ add_programs() {
     done
 }
 
-add_programs bash cat install ls
+add_programs bash cat install ls "${@:2}"
 ln -s bash "$root/bin/sh"
 
 case ${1:-} in
@@ -64,6 +65,6 @@ case ${1:-} in
             add_libraries_of "$library"
         done
         ;;
-    *) die "usage: rootfs.sh jre|tools" ;;
+    *) die "usage: rootfs.sh jre|tools [PROGRAM...]" ;;
 esac
 tar -C "$root" --sort=name --mtime=@0 --owner=0 --group=0 -c .

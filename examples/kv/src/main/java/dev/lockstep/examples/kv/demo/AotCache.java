@@ -13,6 +13,9 @@ import java.util.List;
 public final class AotCache {
     private static final int FIRST_JAVA_VERSION = 25;
 
+    /** Permits Netty's native transport. The cache is valid only if training had this flag too. */
+    private static final String NATIVE_ACCESS = "--enable-native-access=ALL-UNNAMED";
+
     private AotCache() {}
 
     public static void main(String[] args) throws IOException, InterruptedException {
@@ -28,7 +31,7 @@ public final class AotCache {
             String classPath = System.getProperty("java.class.path");
             Path cache = directory.resolve("server.aot");
             train(classPath, cache);
-            options = List.of("-cp", quote(classPath), quote("-XX:AOTCache=" + cache));
+            options = List.of(NATIVE_ACCESS, "-cp", quote(classPath), quote("-XX:AOTCache=" + cache));
         }
         Files.write(directory.resolve("jvm.options"), options);
     }
@@ -45,6 +48,7 @@ public final class AotCache {
                     new ProcessBuilder(
                             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                             "-Xmx1g",
+NATIVE_ACCESS,
                             // Cached machine code could use instructions that only the
                             // build machine has.
                             "-XX:+UnlockDiagnosticVMOptions",
