@@ -1,5 +1,5 @@
 #!/bin/sh
-# Replaces the outdated pods of the StatefulSet kv, one at a time, in kubectl's current namespace.
+# Replaces the outdated pods of a release, including its witness, one at a time.
 #
 # Two checks precede each stop. `lockstep status --safe-to-stop` asks the nodes, because a pod's
 # readiness is seconds old and says nothing about its vote. The eviction then takes the disruption
@@ -14,53 +14,79 @@
 # The script keeps no state: interrupt it and run it again at any time.
 set -eu
 
-if [ ! -f "${1:-}" ]; then
-    echo "usage: $0 LOCKSTEP_JAR [OPTION...]" >&2
-    echo "The options connect lockstep, inside a pod, to that pod's admin endpoint." >&2
+usage() {
+    cat >&2 <<END
+usage: $0 [--release NAME] [--namespace NAME] [LOCKSTEP_JAR [OPTION...]]
+The defaults are the release kv, kubectl's current namespace, and the lockstep command of the pods' image.
+For an image without that command, name the jar. The options connect it, inside a pod, to that pod's admin endpoint.
+END
     exit 2
-fi
-jar=$1
-shift
-[ $# -gt 0 ] || set -- -e localhost:8080 --token-file /etc/lockstep/token
+}
 
-name=kv # of the StatefulSet and its container
-selector=app.kubernetes.io/name=lockstep-kv
-attempts=${ATTEMPTS:-180} # per pod, 5 s apart; outlasts the startup probe
+name=kv scope='' jar=''
+while [ $# -gt 0 ] && [ -z "$jar" ]; do
+    case $1 in
+    --release) [ -n "${2:-}" ] || usage; name=$2; shift ;;
+    -n | --namespace) [ -n "${2:-}" ] || usage; scope=$2; shift ;;
+    *) [ -f "$1" ] || usage; jar=$1 ;;
+    esac
+    shift
+done
+options=$#
+
+container=kv
+interval=${POLL_SECONDS:-5}
+case $interval in 0* | *[!0-9]*) echo "POLL_SECONDS must be a positive integer." >&2 && exit 2 ;; esac
+attempts=${ATTEMPTS:-$((900 / interval))} # per pod; outlasts the startup probe
 
 set_fields='{.metadata.namespace},{.spec.updateStrategy.type},{.metadata.generation},'\
-'{.status.observedGeneration},{.status.updateRevision},{.spec.replicas},{.status.availableReplicas},'\
-'{.spec.volumeClaimTemplates[*].metadata.name}'
+'{.status.observedGeneration},{.status.updateRevision},{.spec.replicas},{.spec.minReadySeconds},'\
+'{.spec.volumeClaimTemplates[*].metadata.name},'\
+'{.spec.template.spec.containers[0].ports[?(@.name=="admin")].containerPort}'
 pod_fields='{range .items[*]}{.metadata.name},{.metadata.uid},{.metadata.labels.controller-revision-hash},'\
-'{.status.containerStatuses[?(@.name=="'$name'")].started},{.status.conditions[?(@.type=="Ready")].status},'\
-'{.metadata.deletionTimestamp},{.spec.volumes[*].name}{"\n"}{end}'
+'{.status.containerStatuses[?(@.name=="'$container'")].started},{.status.conditions[?(@.type=="Ready")].status},'\
+'{.metadata.deletionTimestamp},{.spec.volumes[*].name},'\
+'{.status.conditions[?(@.type=="Ready")].lastTransitionTime}{"\n"}{end}'
 
-# Sets target to the next pod, or to nothing if the rollout is complete. Fails with a reason if it must wait.
-# Sets suspects to the outdated pods that may have halted, as NAME,UID, if several pods are unready.
-choose() {
-    suspects=''
-    reason="kubectl cannot read the StatefulSet, its disruption budget or its pods"
-    state=$(kubectl get statefulset "$name" -o "jsonpath=$set_fields") || return 1
-    IFS=, read -r namespace strategy generation observed wanted replicas available claims <<END
+kubectl() {
+    command kubectl ${scope:+"--namespace=$scope"} "$@"
+}
+
+die() {
+    echo "$*" >&2
+    exit 1
+}
+
+# Adds the pods of one StatefulSet to the variables of choose.
+scan() {
+    reason="kubectl cannot read the StatefulSet $1 or its pods"
+    state=$(kubectl get statefulset "$1" --ignore-not-found -o "jsonpath=$set_fields") || return 1
+    if [ -z "$state" ]; then
+        [ "$1" != "$name" ] || die "The StatefulSet $name does not exist. Check --release and --namespace."
+        return 0
+    fi
+    IFS=, read -r namespace strategy generation observed wanted replicas min_ready claims port <<END
 $state
 END
-    if [ "$strategy" != OnDelete ]; then
-        echo "The update strategy is $strategy, so Kubernetes stops pods without these checks." \
-            "Change it to OnDelete; see deploy/README.md." >&2
-        exit 1
-    fi
-    kubectl get poddisruptionbudget "$name" >/dev/null || return 1 # without it, any eviction succeeds
-    pods=$(kubectl get pods -l "$selector" -o "jsonpath=$pod_fields") || return 1
+    [ "$strategy" = OnDelete ] ||
+        die "The update strategy is $strategy, so Kubernetes stops pods without these checks." \
+            "Change it to OnDelete; see deploy/README.md."
+    pods=$(kubectl get pods -l "app.kubernetes.io/name=lockstep-$1" -o "jsonpath=$pod_fields") || return 1
 
     reason="the controller has not seen the latest change"
     [ "$generation" = "$observed" ] || return 1
 
-    target='' target_unready=0 count=0 unready='' outdated='' starting='' peer='' blocking=''
-    while IFS=, read -r pod uid revision started ready deleted volumes; do
+    count=0 total=$((total + replicas))
+    while IFS=, read -r pod uid revision started ready deleted volumes since; do
         [ -n "$pod" ] || continue
         count=$((count + 1))
         reason="$pod is terminating"
         [ -z "$deleted" ] || return 1
-        if [ "$ready" = True ]; then peer=$pod peer_uid=$uid; else unready="$unready $pod"; fi
+        if [ "$ready" = True ]; then
+            peer=$pod peer_uid=$uid readiness="$readiness $uid@$since"
+        else
+            unready="$unready $pod"
+        fi
         if [ "$revision" = "$wanted" ]; then
             [ "$started" = true ] || starting=$pod
         elif [ "$ready" != True ] && [ "$started" = true ]; then
@@ -79,27 +105,49 @@ END
 $pods
 END
     reason="$count pods exist, not $replicas"
-    [ "$count" = "$replicas" ] || return 1
+    [ "$count" = "$replicas" ]
+}
+
+# Sets target to the next pod, or to nothing if the rollout is complete. Fails with a reason if it must wait.
+# Sets suspects to the outdated pods that may have halted, as NAME,UID, if several pods are unready.
+choose() {
+    target='' target_unready=0 total=0 unready='' outdated='' starting='' peer='' blocking='' suspects='' readiness=''
+    scan "$name-witness" && scan "$name" || return 1
+    reason="kubectl cannot read the disruption budget"
+    kubectl get poddisruptionbudget "$name" >/dev/null || return 1 # without it, any eviction succeeds
+
+    # The controller's availableReplicas can stay stale, and a pod's timestamps are from another clock.
+    # The script therefore counts the seconds for which it has seen no change of readiness.
+    [ "$readiness" = "$last_readiness" ] || steady=0
+    last_readiness=$readiness
     reason="not ready:$unready"
     if [ -n "$unready" ] && [ "$unready" != " $target" ]; then
         [ -n "$starting" ] || suspects=$outdated # a template that cannot start stops only one pod
         return 1
     fi
     reason="a pod has not been ready for minReadySeconds"
-    [ $((${available:-0} + target_unready)) -ge "$replicas" ]
+    [ "$steady" -ge "${min_ready:-0}" ]
 }
 
 # Runs lockstep in a pod, and sets verdict to its error output. Arguments: POD UID OPTION...
 lockstep() {
     asked=$1 asked_uid=$2 verdict=''
     shift 2
-    if [ "$asked_uid" != "$has_jar" ]; then
-        reason="cannot copy $jar to $asked"
-        kubectl exec -i "$asked" -c "$name" -- sh -c 'cat > /tmp/lockstep.jar' <"$jar" || return 1
-        has_jar=$asked_uid
+    if [ -z "$jar" ]; then
+        set -- lockstep "$@"
+    else
+        if [ "$asked_uid" != "$has_jar" ]; then
+            reason="cannot copy $jar to $asked"
+            kubectl exec -i "$asked" -c "$container" -- sh -c 'cat > /tmp/lockstep.jar' <"$jar" || return 1
+            has_jar=$asked_uid
+        fi
+        [ "$options" -gt 0 ] || set -- -e "localhost:${port:-8080}" --token-file /etc/lockstep/token "$@"
+        set -- java -Xmx128m -jar /tmp/lockstep.jar "$@"
     fi
-    verdict=$(kubectl exec "$asked" -c "$name" -- java -Xmx128m -jar /tmp/lockstep.jar "$@" 2>&1 >/dev/null) &&
-        return 0
+    verdict=$(kubectl exec "$asked" -c "$container" -- "$@" 2>&1 >/dev/null) && return 0
+    case $1:$verdict in lockstep:*"executable file"*"not found"*)
+        die "The image of $asked has no lockstep command. Run this script again with the path of lockstep.jar." ;;
+    esac
     reason="lockstep does not report $target as safe to stop${verdict:+ ($verdict)}"
     return 1
 }
@@ -108,7 +156,7 @@ safe_to_stop() {
     if [ "$target_unready" = 0 ] || [ -z "$peer" ]; then
         lockstep "$target" "$target_uid" "$@" status --safe-to-stop "$target"
     elif ! lockstep "$peer" "$peer_uid" "$@" status --safe-to-stop "$target"; then
-        # No node vouches for one that it cannot ask, which may have other groups. This server has only one.
+        # No node vouches for one that it cannot ask, which may have other groups. The chart's nodes all have the same.
         case $verdict in *"$target is not safe to stop: no known group needs it"*) ;; *) return 1 ;; esac
     fi
 }
@@ -140,11 +188,11 @@ evict() {
 END
 }
 
-has_jar='' shown='' left=$attempts
+has_jar='' shown='' last_readiness='' steady=0 left=$attempts
 while [ "$left" -gt 0 ]; do
     if choose; then
         if [ -z "$target" ]; then
-            echo "All $replicas pods are ready at revision $wanted."
+            echo "All $total pods are ready at revision $wanted."
             exit 0
         elif evict "$@"; then
             echo "Evicted $target."
@@ -159,7 +207,8 @@ while [ "$left" -gt 0 ]; do
     [ "$reason" = "$shown" ] || echo "Waiting: $reason." >&2
     shown=$reason
     left=$((left - 1))
-    sleep 5
+    sleep "$interval"
+    steady=$((steady + interval))
 done
 echo "The rollout is incomplete: $reason. The other pods keep running." \
     "Remove the cause, or apply the previous template, and run this script again." >&2

@@ -1,16 +1,27 @@
 #!/bin/sh
 # The kubectl of RolloutScriptTest. Its state is in the working directory:
 #   set           the StatefulSet's fields, as the script requests them
+#   witness-set   if present, those of the witness
 #   pods/NAME     a pod's fields
 #   replacement   the fields, after the name and UID, of a pod that replaces an evicted one
 #   unsafe, refuse, no-budget   if present, fail the safety check, the eviction or the budget's lookup
 #   halted-NAME   if present, the pod has halted. Replacements of such pods are ready once two have started
 #   isolated-NAME if present, the pod reaches no other
+#   old-image     if present, the pods have no lockstep command
+#   flapping      if present, kv-0 has become ready again at each request
 #   log           receives the checks and evictions
+if [ "$1 $6" = "exec lockstep" ]; then
+    [ ! -e old-image ] || { echo 'exec: "lockstep": executable file not found in $PATH' >&2 && exit 1; }
+    echo built-in >"$2.jar"
+fi
+[ ! -e flapping ] || echo "kv-0,uid-kv-0,old,true,True,,,time-$$" >pods/kv-0
 case "$*" in
 "get statefulset kv "*) cat set ;;
+"get statefulset kv-witness "*) [ ! -e witness-set ] || cat witness-set ;;
+"get statefulset "*) ;;
 "get poddisruptionbudget kv") [ ! -e no-budget ] ;;
-"get pods -l app.kubernetes.io/name=lockstep-kv "*) cat pods/* ;;
+"get pods -l app.kubernetes.io/name=lockstep-kv "*) cat pods/kv-? ;;
+"get pods -l app.kubernetes.io/name=lockstep-kv-witness "*) cat pods/kv-witness-0 ;;
 "exec -i "*) cat >"$3.jar" ;;
 "exec $2 "*" status --safe-to-stop "*)
     for pod; do :; done

@@ -22,6 +22,7 @@ class RolloutScriptTest {
     private static final String CRASHED = "false,False,";
 
     @TempDir private Path directory;
+    private List<String> arguments = List.of("lockstep.jar");
 
     @BeforeEach
     void threeReadyPodsAreOutdated() throws IOException {
@@ -30,7 +31,7 @@ class RolloutScriptTest {
         install("kubectl", Files.readString(Path.of("src/test/resources/fake-kubectl.sh")));
         install("sleep", "#!/bin/sh");
         write("lockstep.jar", "jar");
-        write("set", "prod,OnDelete,2,2,new,3,3");
+        write("set", "prod,OnDelete,2,2,new,3,0");
         write("replacement", "new," + READY);
         Files.createFile(directory.resolve("log"));
         for (String pod : List.of("kv-0", "kv-1", "kv-2")) {
@@ -72,7 +73,7 @@ class RolloutScriptTest {
         run(1, "not ready: kv-2");
         assertThat(log()).isEqualTo("check kv-2,evict kv-2");
 
-        write("set", "prod,OnDelete,3,3,old,3,3");
+        write("set", "prod,OnDelete,3,3,old,3,0");
         write("replacement", "old," + READY);
         pod("kv-2", "new," + CRASHED);
         run(0, "All 3 pods are ready at revision old");
@@ -81,7 +82,7 @@ class RolloutScriptTest {
 
     @Test
     void isolatedPodIsRolledBackUnlessTheOthersNeedIt() throws Exception {
-        write("set", "prod,OnDelete,3,3,old,3,2");
+        write("set", "prod,OnDelete,3,3,old,3,0");
         write("replacement", "old," + READY);
         pod("kv-2", "new," + UNREADY);
         write("isolated-kv-2", "");
@@ -89,7 +90,6 @@ class RolloutScriptTest {
         refuses("its leader cannot be asked");
 
         Files.delete(unsafe);
-        write("set", "prod,OnDelete,3,3,old,3,3");
         run(0, "All 3 pods are ready at revision old");
         assertThat(log()).endsWith("check kv-2,evict kv-2");
     }
@@ -104,7 +104,7 @@ class RolloutScriptTest {
 
     @Test
     void podsThatLackANewClaimAreReplacedInAscendingOrder() throws Exception {
-        write("set", "prod,OnDelete,2,2,new,3,3,data backups");
+        write("set", "prod,OnDelete,2,2,new,3,0,data backups");
         for (String pod : List.of("kv-0", "kv-1", "kv-2")) {
             pod(pod, "old," + READY + ",data token tmp");
         }
@@ -168,15 +168,51 @@ class RolloutScriptTest {
 
     @Test
     void waitsForTheController() throws Exception {
-        write("set", "prod,OnDelete,2,1,old,3,3");
+        write("set", "prod,OnDelete,2,1,old,3,0");
         refuses("has not seen the latest change");
-        write("set", "prod,OnDelete,2,2,new,3,2");
+    }
+
+    @Test
+    void countsMinReadySecondsItself() throws Exception {
+        write("set", "prod,OnDelete,2,2,new,3,10");
         refuses("minReadySeconds");
+        write("set", "prod,OnDelete,2,2,new,3,5");
+        Path flapping = write("flapping", "");
+        refuses("minReadySeconds");
+        Files.delete(flapping);
+        run(0, "All 3 pods");
+    }
+
+    @Test
+    void usesTheCommandOfTheImageOrAsksForTheJar() throws Exception {
+        arguments = List.of();
+        Path oldImage = write("old-image", "");
+        refuses("has no lockstep command");
+        Files.delete(oldImage);
+        run(0, "All 3 pods");
+    }
+
+    @Test
+    void waitsForTheWitnessAndReplacesIt() throws Exception {
+        write("witness-set", "prod,OnDelete,2,2,new,1,0");
+        pod("kv-witness-0", "new," + CRASHED);
+        refuses("not ready: kv-witness-0");
+        pod("kv-witness-0", "old," + READY);
+        run(0, "All 4 pods");
+        assertThat(log()).endsWith("evict kv-0,check kv-witness-0,evict kv-witness-0");
+    }
+
+    @Test
+    void refusesAnUnknownReleaseOrAMissingJar() throws Exception {
+        arguments = List.of("--release", "shop");
+        refuses("The StatefulSet shop does not exist");
+        arguments = List.of("missing.jar");
+        run(2, "usage:");
     }
 
     @Test
     void refusesARollingUpdate() throws Exception {
-        write("set", "prod,RollingUpdate,2,2,new,3,3");
+        write("set", "prod,RollingUpdate,2,2,new,3,0");
         refuses("Change it to OnDelete");
     }
 
@@ -188,10 +224,11 @@ class RolloutScriptTest {
     private void run(int exitCode, String message) throws Exception {
         Path output = directory.resolve("output");
         ProcessBuilder builder =
-                new ProcessBuilder(SCRIPT.toAbsolutePath().toString(), "lockstep.jar")
+                new ProcessBuilder(SCRIPT.toAbsolutePath().toString())
                         .directory(directory.toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(output.toFile());
+        builder.command().addAll(arguments);
         builder.environment().put("PATH", directory.resolve("bin") + ":" + System.getenv("PATH"));
         builder.environment().put("ATTEMPTS", "2");
         Process process = builder.start();
