@@ -62,8 +62,7 @@ public final class KvImage {
         ImageFromDockerfile image =
                 new ImageFromDockerfile()
                         .withBuildArg("BASE", base)
-                        .withFileFromString(
-                                "Dockerfile", serverOnly(module.resolve("Dockerfile")))
+                        .withFileFromString("Dockerfile", serverOnly(module.resolve("Dockerfile")))
                         .withFileFromTransferable(
                                 "target/example-kv-classes.jar",
                                 Transferable.of(jarOfDirectories(classPath)));
@@ -85,7 +84,10 @@ public final class KvImage {
         }
     }
 
-    /** Omits the command line, which is not on the class path, and the AOT cache: training is slow, and the jars of earlier releases lack the program for it. */
+    /**
+     * Omits the command line, which is not on the class path, and the AOT cache: training is slow,
+     * and the jars of earlier releases lack the program for it.
+     */
     private static String serverOnly(Path dockerfile) throws IOException {
         return Files.readString(dockerfile)
                 .replaceAll("(?m)^(RUN .*AotCache|COPY .*/lockstep).*$", "")

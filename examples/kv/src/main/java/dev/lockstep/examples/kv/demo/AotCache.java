@@ -31,7 +31,8 @@ public final class AotCache {
             String classPath = System.getProperty("java.class.path");
             Path cache = directory.resolve("server.aot");
             train(classPath, cache);
-            options = List.of(NATIVE_ACCESS, "-cp", quote(classPath), quote("-XX:AOTCache=" + cache));
+            options =
+                    List.of(NATIVE_ACCESS, "-cp", quote(classPath), quote("-XX:AOTCache=" + cache));
         }
         Files.write(directory.resolve("jvm.options"), options);
     }
@@ -48,7 +49,7 @@ public final class AotCache {
                     new ProcessBuilder(
                             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                             "-Xmx1g",
-NATIVE_ACCESS,
+                            NATIVE_ACCESS,
                             // Cached machine code could use instructions that only the
                             // build machine has.
                             "-XX:+UnlockDiagnosticVMOptions",
