@@ -4,7 +4,7 @@ image:
   repository: lockstep-kv # built from examples/kv/Dockerfile
   tag: local
   digest: ""
-  pullPolicy: IfNotPresent
+  pullPolicy: ""
   pullSecrets: []
 
 replicas: 3 # without the witness

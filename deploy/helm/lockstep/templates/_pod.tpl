@@ -18,7 +18,9 @@ serviceAccountName: {{ quote . }}
 containers:
   - name: kv
     image: {{ .image }}
-    imagePullPolicy: {{ $v.image.pullPolicy }}
+    {{- with $v.image.pullPolicy }}
+    imagePullPolicy: {{ . }}
+    {{- end }}
     {{- if $v.restore.enabled }}
     command: [sleep, infinity]
     {{- else }}
