@@ -1,0 +1,19 @@
+# The rules of the release shop/kv fire for its own series only. `run` renders rules.yml.
+rule_files: [rules.yml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="shop/kv"}', values: 0x30}
+      - {series: 'up{job="shop/other"}', values: 1x30}
+      - {series: 'lockstep_ready{job="shop/kv"}', values: 0x30}
+      - {series: 'lockstep_ready{job="shop/other"}', values: 0x30}
+      - {series: 'lockstep_findings{job="shop/kv", check="voters", severity="warning"}', values: 1+0x30}
+      - {series: 'lockstep_findings{job="shop/other", check="voters", severity="warning"}', values: 1+0x30}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS)
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="LockstepNodeDown"}', value: 1}
+          - {labels: '{alertname="LockstepNoNodes"}', value: 1}
+          - {labels: '{alertname="LockstepNotReady"}', value: 1}
+          - {labels: '{alertname="LockstepWarningFinding"}', value: 1}

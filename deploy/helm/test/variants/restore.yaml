@@ -1,0 +1,3 @@
+replicas: 2
+witness: {enabled: true}
+restore: {enabled: true}
