@@ -29,7 +29,8 @@
 - name: LOCKSTEP_ADMIN_LISTEN
   value: 0.0.0.0:{{ $v.admin.port }}
 {{- end }}
-{{- if ne $v.zoneSpread "none" }}
+{{- /* Only the KV server ignores an empty variable. Another service would not start. */}}
+{{- if and (ne $v.zoneSpread "none") (eq $v.application "kv") }}
 - name: LOCKSTEP_ZONE # empty unless Kubernetes copies this label from the pod's machine
   valueFrom:
     fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
@@ -77,8 +78,13 @@
 - name: JAVA_TOOL_OPTIONS
   value: {{ quote $v.javaOptions }}
 {{- range $key, $value := $v.config }}
-- name: LOCKSTEP_{{ regexReplaceAll "[.-]" $key "_" | upper | trimPrefix "LOCKSTEP_" }}
+{{- $name := regexReplaceAll "[.-]" $key "_" | upper | trimPrefix "LOCKSTEP_" }}
+{{- /* A node does not start with keys for a volume or a server that it lacks. */}}
+{{- $noBackups := and (hasPrefix "BACKUP" $name) (not $.claims.backups) }}
+{{- if not (or $noBackups (and $.witness (regexMatch "^(CLIENT|STORAGE_SNAPSHOT_?DIRECTORY)" $name))) }}
+- name: LOCKSTEP_{{ $name }}
   value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
+{{- end }}
 {{- end }}
 {{- with .own.env }}
 {{ toYaml . }}
