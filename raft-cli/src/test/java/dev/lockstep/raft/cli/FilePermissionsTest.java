@@ -36,6 +36,7 @@ class FilePermissionsTest {
 
     @Test
     void newFilesArePrivateAndTheDoctorWarnsOfOpenDirectories() throws Exception {
+        open(directory);
         Path data = open(Files.createDirectory(directory.resolve("mount")));
         Path empty = open(Files.createDirectory(directory.resolve("empty")));
         Path volume = directory.resolve("snapshots");
@@ -70,7 +71,7 @@ class FilePermissionsTest {
         try (Stream<Path> all = Files.walk(directory)) {
             assertThat(all)
                     .filteredOn(path -> !mode(path).endsWith("------"))
-                    .containsExactlyInAnyOrder(data, empty, volume, sets);
+                    .containsExactlyInAnyOrder(directory, data, empty, volume, sets);
         }
     }
 

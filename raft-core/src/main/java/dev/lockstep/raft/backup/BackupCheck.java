@@ -1,25 +1,37 @@
 package dev.lockstep.raft.backup;
 
 import dev.lockstep.raft.model.HostFinding;
+import dev.lockstep.raft.runtime.health.PermissionCheck;
 import dev.lockstep.raft.runtime.health.Phrases;
-import dev.lockstep.raft.runtime.health.VolumeCheck;
 import dev.lockstep.raft.runtime.health.VolumeProbe;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
-/** Checks that a host's scheduled backups succeed, and that other users cannot read them. */
+/** Checks that a host's scheduled backups succeed, and who can read them. */
 final class BackupCheck implements Supplier<List<HostFinding>> {
     private static final String NAME = "backup";
 
     private final Supplier<BackupStatus> status;
-    private final VolumeProbe<HostFinding> permissions;
+    private final VolumeProbe<List<HostFinding>> permissions;
 
     BackupCheck(String threadName, Supplier<BackupStatus> status) {
         this.status = status;
-        permissions = new VolumeProbe<>(threadName, () -> VolumeCheck.permissions(sets()));
+        permissions = new VolumeProbe<>(threadName, this::checkPermissions);
+    }
+
+    private List<HostFinding> checkPermissions() throws IOException {
+        BackupStatus now = status.get();
+        Path newest = now.lastGoodSet();
+        List<HostFinding> findings = new ArrayList<>(List.of(PermissionCheck.run(sets())));
+        if (newest != null) {
+            findings.addAll(PermissionCheck.sharing(now.directory(), sets(), newest));
+        }
+        return findings;
     }
 
     private Path sets() {
@@ -35,7 +47,7 @@ final class BackupCheck implements Supplier<List<HostFinding>> {
             return List.of(schedule(now));
         }
         try {
-            return List.of(schedule(now), permissions.get());
+            return Stream.concat(Stream.of(schedule(now)), permissions.get().stream()).toList();
         } catch (IOException e) {
             return List.of(
                     schedule(now),

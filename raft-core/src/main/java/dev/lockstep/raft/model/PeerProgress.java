@@ -8,7 +8,8 @@ package dev.lockstep.raft.model;
  * @param reachable whether messages can be sent to its node
  * @param match the highest index known to be durable on the peer
  * @param next the next index to send; entries between {@code match} and {@code next} are in flight
- * @param lagEntries the number of the leader's entries that the peer has not acknowledged
+ * @param lagEntries the number of the leader's entries that the peer has not acknowledged; a lower
+ *     bound from an election until the leader finds where the logs match
  * @param lagBytes their size, or {@link #UNKNOWN} if some are no longer in the leader's cache
  * @param lagMillis the age of the oldest unacknowledged entry, or 0 if there is none; a lower bound
  *     if that entry is no longer cached

@@ -1,12 +1,17 @@
 package dev.lockstep.raft.runtime;
 
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.runtime.apply.CaptureTurns;
 import dev.lockstep.raft.runtime.apply.SessionMemory;
 import dev.lockstep.raft.runtime.group.GroupHandle;
+import dev.lockstep.raft.runtime.health.ResourceChecks;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.ResourceUse;
 import dev.lockstep.raft.spi.StoredReplica;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,9 +24,46 @@ record StoredResources(
         CaptureTurns snapshotTurns,
         Collection<GroupHandle> groups)
         implements Supplier<List<ResourceUse>> {
+    /** Thousands of groups may have quotas, so further ones are listed only if nearly full. */
+    private static final int FULLEST_QUOTAS = 10;
+
+    private record Quota(GroupId group, String name, QuotaUse use) {
+        double ratio() {
+            return (double) use.usedBytes() / use.quotaBytes();
+        }
+
+        ResourceUse resource() {
+            return ResourceUse.of(
+                    "quota/" + group + "/" + name,
+                    ResourceUse.BYTES,
+                    use.usedBytes(),
+                    use.quotaBytes(),
+                    Map.of("group " + group, use.usedBytes()));
+        }
+    }
+
     @Override
     public List<ResourceUse> get() {
-        return List.of(logDisk(), sessionResults(), snapshots());
+        List<ResourceUse> uses = new ArrayList<>();
+        for (Quota quota : quotasFullestFirst()) {
+            if (uses.size() < FULLEST_QUOTAS || ResourceChecks.isNearlyFull(quota.use())) {
+                uses.add(quota.resource());
+            }
+        }
+        uses.addAll(List.of(logDisk(), sessionResults(), snapshots()));
+        return uses;
+    }
+
+    private List<Quota> quotasFullestFirst() {
+        List<Quota> quotas = new ArrayList<>();
+        for (GroupHandle handle : groups) {
+            quotas.add(new Quota(handle.group(), "sessions", handle.view().sessionUse()));
+            handle.machineQuotas()
+                    .forEach((name, use) -> quotas.add(new Quota(handle.group(), name, use)));
+        }
+        quotas.removeIf(quota -> quota.use().quotaBytes() <= 0);
+        quotas.sort(Comparator.comparingDouble(Quota::ratio).reversed());
+        return quotas;
     }
 
     private ResourceUse sessionResults() {

@@ -70,8 +70,19 @@ class PeerReportTest {
     }
 
     @Test
+    void lagOfADownPeerCountsFromTheElection() {
+        leadAndPropose();
+        n1.event(new Event.Disconnected(id(3).node()));
+        assertThat(of(id(3), 0).lagEntries()).isEqualTo(3);
+        n1.propose(2);
+        n1.syncAll();
+        assertThat(of(id(3), 0).lagEntries()).isEqualTo(4);
+    }
+
+    @Test
     void unresponsivePeerIsProbingAndItsLagBeyondTheCacheIsUnknownInBytes() {
         leadAndPropose();
+        n1.receive(3, new AppendRejected(n1.core.term(), 3, LogPosition.ZERO));
         n1.event(new Event.Disconnected(id(3).node()));
 
         PeerProgress n3 = of(id(3), 0);

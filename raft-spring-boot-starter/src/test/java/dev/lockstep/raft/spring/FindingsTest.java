@@ -255,6 +255,7 @@ class FindingsTest {
 
         cluster.freeBytes.put("n1", 1024L);
         all.add(new Expected("disk", "WARNING", "volume has 0 MiB free of 100.0 GiB"));
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx-----x"));
         Files.setPosixFilePermissions(
                 directory.resolve("n1"), PosixFilePermissions.fromString("rwx---r--"));
         all.add(new Expected("permissions", "WARNING", "is open to all local users"));

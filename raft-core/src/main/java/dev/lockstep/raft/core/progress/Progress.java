@@ -46,6 +46,9 @@ public final class Progress {
      */
     private long next;
 
+    /** Whether the follower was a member at the election and has acknowledged nothing since. */
+    private boolean inherited;
+
     private boolean probing = true;
 
     /** Whether a probe is in flight. */
@@ -132,6 +135,18 @@ public final class Progress {
 
     public long match() {
         return match;
+    }
+
+    void markInherited() {
+        inherited = true;
+    }
+
+    /**
+     * Returns the index from which lag is reported. A new leader knows no match index, so it counts
+     * only the entries after its probe, which moves back with each rejection.
+     */
+    long lagBase() {
+        return inherited ? next - 1 : match;
     }
 
     /** Checks that the match index has not decreased since the last call. */
@@ -395,6 +410,7 @@ public final class Progress {
 
     /** Records an acknowledgement, which may be delayed, duplicated or reordered. */
     public void accepted(long index, long nowNanos) {
+        inherited = false;
         if (probing && index >= match) {
             replicateFrom(Math.max(index, match) + 1);
         }
@@ -461,6 +477,7 @@ public final class Progress {
     public void forgetMatch(long nextIndex) {
         match = 0;
         matchBefore = 0;
+        inherited = false;
         offers = 0;
         fetching = 0;
         probeFrom(nextIndex);

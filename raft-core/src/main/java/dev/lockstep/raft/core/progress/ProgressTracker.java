@@ -61,6 +61,7 @@ public final class ProgressTracker implements Iterable<Progress> {
         this.commits = commits;
         this.rounds = rounds;
         updateMembers();
+        all.forEach(Progress::markInherited);
     }
 
     /** Updates the tracked followers to match the current configuration. */

@@ -21,19 +21,23 @@ public final class CertificateCheck {
      * A certificate of a port.
      *
      * @param trusted whether it is a trusted CA, rather than part of the port's own chain
+     * @param issuer whether it is above the leaf of a chain
      * @param key the public key
      */
     record Certificate(
             String port,
             boolean trusted,
+            boolean issuer,
             String subject,
             Object key,
             long notBeforeMillis,
             long notAfterMillis) {
-        static Certificate of(String port, boolean trusted, X509Certificate certificate) {
+        static Certificate of(
+                String port, boolean trusted, boolean issuer, X509Certificate certificate) {
             return new Certificate(
                     port,
                     trusted,
+                    issuer,
                     certificate.getSubjectX500Principal().getName(),
                     certificate.getPublicKey(),
                     certificate.getNotBefore().toInstant().toEpochMilli(),
@@ -46,10 +50,18 @@ public final class CertificateCheck {
     public static List<HostFinding> run(List<PortCertificates> ports, long nowMillis) {
         List<Certificate> all = new ArrayList<>();
         for (PortCertificates port : ports) {
-            port.own().forEach(each -> all.add(Certificate.of(port.port(), false, each)));
-            port.authorities().forEach(each -> all.add(Certificate.of(port.port(), true, each)));
+            for (X509Certificate each : port.own()) {
+                all.add(Certificate.of(port.port(), false, isIssuer(each, port), each));
+            }
+            for (X509Certificate each : port.authorities()) {
+                all.add(Certificate.of(port.port(), true, isIssuer(each, port), each));
+            }
         }
         return check(all, nowMillis);
+    }
+
+    private static boolean isIssuer(X509Certificate certificate, PortCertificates port) {
+        return certificate.getBasicConstraints() >= 0 && port.own().indexOf(certificate) != 0;
     }
 
     static List<HostFinding> check(List<Certificate> all, long now) {
@@ -97,12 +109,15 @@ public final class CertificateCheck {
     }
 
     /**
-     * Automatic renewal usually happens with a third of the lifetime left, so a quarter is late.
+     * Vault Agent, the latest of the usual tools, renews a leaf at 90% of its lifetime plus up to
+     * 5% of jitter, so 96% is late. A CA gets more notice, because its rotation involves every
+     * node.
      */
     private static boolean isDue(Certificate certificate, long now) {
-        long quarter = (certificate.notAfterMillis() - certificate.notBeforeMillis()) / 4;
+        long lifetime = certificate.notAfterMillis() - certificate.notBeforeMillis();
+        long notice = lifetime / (certificate.issuer() ? 4 : 25);
         return isEarly(certificate, now)
-                || certificate.notAfterMillis() - now < Math.min(quarter, MAX_NOTICE_MILLIS);
+                || certificate.notAfterMillis() - now < Math.min(notice, MAX_NOTICE_MILLIS);
     }
 
     /** A CA may be trusted ahead of its start, to prepare a rotation. */

@@ -82,6 +82,10 @@ public final class ResourceChecks {
                                 .inGroup(atLimit.get(0)));
     }
 
+    public static boolean isNearlyFull(QuotaUse use) {
+        return use.quotaBytes() > 0 && use.usedBytes() > use.quotaBytes() * 0.8;
+    }
+
     /** Warns of quotas that are more than 80% used, given each group's quotas by name. */
     public static List<HostFinding> quotas(Map<String, Map<String, QuotaUse>> groups) {
         Map<String, List<String>> nearlyFull = new TreeMap<>();
@@ -89,8 +93,7 @@ public final class ResourceChecks {
                 (group, quotas) ->
                         quotas.forEach(
                                 (name, use) -> {
-                                    if (use.quotaBytes() > 0
-                                            && use.usedBytes() > use.quotaBytes() * 0.8) {
+                                    if (isNearlyFull(use)) {
                                         nearlyFull
                                                 .computeIfAbsent(name, unused -> new ArrayList<>())
                                                 .add(group);

@@ -5,9 +5,7 @@ import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.spi.LogStore;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -15,7 +13,7 @@ import java.util.concurrent.Callable;
 /** Checks that the storage's volumes are present, have free space and are closed to other users. */
 public final class VolumeCheck {
     private static final String DISK = "disk";
-    private static final String PERMISSIONS = "permissions";
+    private static final String PERMISSIONS = PermissionCheck.NAME;
     private static final long MIN_FREE_BYTES = 1L << 30;
 
     /** Beyond this, a small percentage of a large volume is no reason to warn. */
@@ -74,7 +72,7 @@ public final class VolumeCheck {
             findings.add(
                     directory == null
                             ? HostFinding.notChecked(PERMISSIONS, "the storage names no directory")
-                            : permissions(directory));
+                            : PermissionCheck.run(directory));
         }
         if (volumes.isEmpty()) {
             findings.add(HostFinding.notChecked(DISK, "the storage does not report free space"));
@@ -104,25 +102,5 @@ public final class VolumeCheck {
                         "Enlarge the volume or remove other files from it, until at least "
                                 + Phrases.size(wanted)
                                 + " is free. Never delete Lockstep's own files.");
-    }
-
-    /** Access for the group passes: operators grant it on purpose, as with an {@code fsGroup}. */
-    public static HostFinding permissions(Path directory) {
-        String mode;
-        try {
-            mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(directory));
-        } catch (UnsupportedOperationException e) {
-            return HostFinding.notChecked(
-                    PERMISSIONS, "the file system of " + directory + " has no POSIX permissions");
-        } catch (IOException e) {
-            return HostFinding.notChecked(
-                    PERMISSIONS, "the mode of " + directory + " cannot be read");
-        }
-        return mode.endsWith("---")
-                ? HostFinding.ok(PERMISSIONS, directory + " is closed to other users")
-                : HostFinding.warning(
-                        PERMISSIONS,
-                        directory + " is open to all local users (" + mode + ")",
-                        "Run 'chmod o-rwx' on it, also while the node runs. Files that a version before 0.4 wrote there can be read by anyone.");
     }
 }

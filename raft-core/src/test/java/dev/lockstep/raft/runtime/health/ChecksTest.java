@@ -80,7 +80,7 @@ class ChecksTest {
             throws IOException {
         try (FileSystem zip =
                 FileSystems.newFileSystem(directory.resolve("a.zip"), Map.of("create", "true"))) {
-            is(VolumeCheck.permissions(zip.getPath("/")), NOT_CHECKED, "no POSIX permissions");
+            is(PermissionCheck.run(zip.getPath("/")), NOT_CHECKED, "no POSIX permissions");
         }
     }
 
@@ -136,8 +136,8 @@ class ChecksTest {
     }
 
     @Test
-    void certificateWarnsInItsLastQuarterButForAtMost30Days() {
-        for (long[] lifeAndNotice : new long[][] {{24, 6}, {240, 60}, {3650 * 24, 30 * 24}}) {
+    void certificateWarnsAfterTheUsualRenewalButForAtMost30Days() {
+        for (long[] lifeAndNotice : new long[][] {{25, 1}, {2500, 100}, {3650 * 24, 30 * 24}}) {
             long end = NOW + lifeAndNotice[1] * HOUR;
             long start = end - lifeAndNotice[0] * HOUR;
             only(certificates(own(start, end)), OK);
@@ -148,10 +148,19 @@ class ChecksTest {
     }
 
     @Test
+    void issuerWarnsInItsLastQuarter() {
+        Certificate issuer =
+                new Certificate(
+                        "transport", false, true, "CN=ca", "k", NOW - 70 * DAY, NOW + 20 * DAY);
+        only(certificates(issuer), WARNING, "CN=ca expires");
+        only(certificates(own(NOW - 70 * DAY, NOW + 20 * DAY)), OK);
+    }
+
+    @Test
     void expiredAuthorityWarnsUnlessItWasRenewedWithTheSameKey() {
-        Certificate expired = new Certificate("transport", true, "CN=ca", "k", 0, NOW - 1);
-        Certificate other = new Certificate("transport", true, "CN=ca", "other", 0, 2 * NOW);
-        Certificate renewed = new Certificate("transport", true, "CN=ca", "k", 0, 2 * NOW);
+        Certificate expired = new Certificate("transport", true, true, "CN=ca", "k", 0, NOW - 1);
+        Certificate other = new Certificate("transport", true, true, "CN=ca", "other", 0, 2 * NOW);
+        Certificate renewed = new Certificate("transport", true, true, "CN=ca", "k", 0, 2 * NOW);
         only(certificates(expired, other), WARNING, "trusted CA CN=ca expired");
         only(certificates(expired, renewed), OK);
     }
@@ -246,7 +255,7 @@ class ChecksTest {
     }
 
     private static Certificate own(long startMillis, long endMillis) {
-        return new Certificate("client", false, "CN=a", "k", startMillis, endMillis);
+        return new Certificate("client", false, false, "CN=a", "k", startMillis, endMillis);
     }
 
     private static List<HostFinding> certificates(Certificate... all) {

@@ -230,6 +230,10 @@ class MicrometerMetricsTest {
                 .containsExactly(
                         new QuotaStatus("echo", "large", 3, 4),
                         new QuotaStatus("echo", "small", 1, 8));
+        assertThat(hosts.get(leader).resources())
+                .filteredOn(use -> use.name().startsWith("quota/"))
+                .extracting(use -> use.name() + " " + use.used() + "/" + use.limit())
+                .containsExactly("quota/echo/large 3/4", "quota/echo/small 1/8");
         MemoryBudget budget = hosts.get(leader).memory();
         try (MemoryBudget.Account account = budget.account(MemoryUse.EVENTS)) {
             account.charge(1 << 20);

@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.MembershipFormat;
 import dev.lockstep.raft.model.RecoveredReplica;
+import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
@@ -106,6 +107,10 @@ final class InspectCommand {
             return;
         }
         terminal.print("  replica %s", replica.id());
+        if (replica.id().isWitness()) {
+            terminal.print(
+                    "  WITNESS: stores no commands or state. Run 'recover' or 'export' on a full replica, even if its log is shorter.");
+        }
         if (loss != null) {
             terminal.print("  DAMAGED: %s", loss.message());
         }
@@ -126,6 +131,9 @@ final class InspectCommand {
         terminal.print(
                 "  log: entries %d to %d, after %s",
                 replica.base().index() + 1, replica.lastIndex(), replica.base());
+        terminal.print(
+                "  last entry: term %d, index %d",
+                replica.termAt(replica.lastIndex()), replica.lastIndex());
         for (SnapshotId snapshot : store.snapshots().list(group)) {
             terminal.print("  snapshot %s, %d bytes", snapshot.position(), snapshot.bytes());
         }
@@ -141,6 +149,11 @@ final class InspectCommand {
                     members.membership().learners().isEmpty()
                             ? ""
                             : ", learners " + members.membership().learners());
+            List<ReplicaId> witnesses =
+                    members.membership().replicas().stream().filter(ReplicaId::isWitness).toList();
+            if (!witnesses.isEmpty()) {
+                terminal.print("  witnesses: %s", witnesses);
+            }
         }
     }
 

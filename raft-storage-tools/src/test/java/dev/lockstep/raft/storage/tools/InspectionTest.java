@@ -230,6 +230,8 @@ class InspectionTest {
             assertThat(store.replica(GroupId.of("sum"), true).id().isWitness()).isTrue();
         }
         assertThat(Tool.run("inspect", at("w")).exit()).isEqualTo(0);
+        assertThat(Tool.run("inspect", at("w")).out())
+                .contains("WITNESS", "last entry: term 0, index 0");
         for (Result made :
                 List.of(
                         Tool.run("export", at("w"), "--group", "sum", "--to", at("b")),
