@@ -1,0 +1,303 @@
+#!/usr/bin/env bash
+# The steps of the tour. They follow the runbooks of ../README.md. Those from kill to restore need install first.
+set -euo pipefail
+: "${STATE:?use deploy/tour/run}"
+source deploy/tour/writer.sh
+chart=deploy/helm/lockstep
+release=kv
+export POLL_SECONDS=1 ATTEMPTS=120
+
+fail() {
+    echo "FAILED: $1" >&2
+    exit 1
+}
+
+finish() {
+    local code=$?
+    rm -f "$writing"
+    [ $code != 0 ] || return 0
+    kubectl get pods,pvc
+    kubectl events --types Warning | tail
+    kubectl logs -l app.kubernetes.io/name --prefix --tail 15
+}
+trap finish EXIT
+
+await() {
+    local deadline=$((SECONDS + 180))
+    until "$@" >"$STATE/await.log" 2>&1; do
+        ((SECONDS < deadline)) || fail "timed out: $*: $(cat "$STATE/await.log")"
+        sleep 0.5
+    done
+}
+
+# Arguments: CONDITION POD...
+await_pods() {
+    await kubectl wait --for "$1" pod "${@:2}"
+}
+
+ready() {
+    await_pods condition=Ready "$@"
+}
+
+started() {
+    await_pods 'jsonpath={.status.containerStatuses[0].started}=true' "$@"
+}
+
+lockstep() {
+    kubectl exec "$release-0" -- lockstep --timeout 2m "$@"
+}
+
+expect_members() {
+    local members
+    members=$(lockstep members list --json | jq -r '.groups[0] | .voters + .witnesses | unique | join(" ")')
+    [ "$members" = "$*" ] || fail "the members are $members, not $*"
+}
+
+# Arguments: JSONPATH VALUE
+expect_on_all_pods() {
+    local values
+    values=$(kubectl get pods -o "jsonpath={range .items[*]}{$1}{'\n'}{end}" | sort -u)
+    [ "$values" = "$2" ] || fail "$1 is $values, not $2"
+}
+
+upgrade() {
+    helm upgrade "$release" $chart --reset-then-reuse-values "$@" >/dev/null
+}
+
+roll_out() {
+    deploy/kubernetes/rollout.sh --release "$release" --namespace default
+}
+
+uninstall() {
+    helm list --short | xargs -r helm uninstall
+    kubectl delete statefulsets,pods,pvc,secrets,configmaps,pdb,networkpolicies --all
+    kubectl delete services --field-selector metadata.name!=kubernetes
+    rm -rf "$ledger" "$stale" "$STATE/tls"
+} >/dev/null
+
+# Creates the Secret nodes-tls. Arguments: FILE=SUBJECT_ALTERNATIVE_NAMES...
+issue_certificates() (
+    mkdir -m 700 "$STATE/tls" && cd "$STATE/tls"
+    request=(openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90)
+    "${request[@]}" -subj /CN=ca -keyout ca.key -out ca.crt 2>/dev/null
+    for entry; do
+        "${request[@]}" -subj /CN=node -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE \
+            -addext "subjectAltName=${entry#*=}" -keyout "${entry%=*}.key" -out "${entry%=*}.crt" 2>/dev/null
+    done
+    rm ca.key
+    kubectl create secret generic nodes-tls --from-file .
+)
+
+kill_leader() {
+    local leader container restarts status='.status.containerStatuses[0]'
+    leader=$(lockstep members list --json | jq -r '.groups[0].leader')
+    container=$(kubectl get pod "$leader" -o "jsonpath={$status.containerID}")
+    restarts=$(kubectl get pod "$leader" -o "jsonpath={$status.restartCount}")
+    ctr -n k8s.io tasks kill --signal KILL "${container#*//}"
+    await_pods "jsonpath={$status.restartCount}=$((restarts + 1))" "$leader"
+    ready "$leader"
+}
+
+# Takes a backup under the writer, and leaves the writes that it must contain in the ledger. Argument: NODE_COUNT
+back_up() {
+    cp "$ledger" "$ledger.before"
+    lockstep backup /tmp/kv.backup
+    kubectl exec "$release-0" -- sh -c 'cat /tmp/kv.backup && rm /tmp/kv.backup' >"$STATE/kv.backup"
+    await redis "$service" -e set after-backup 1
+    check_writes "$1"
+    mv "$ledger.before" "$ledger"
+}
+
+# Restores the backup on idle pods. Arguments: CLUSTER VOTERS [WITNESS]
+restore_volumes() {
+    local pod
+    for pod in ${2//,/ } ${3:-}; do
+        # shellcheck disable=SC2016 # the pod's shell expands it
+        kubectl exec "$pod" -- sh -c 'test ! -e /data/raft || mv /data/raft /data/old-$(date +%s)'
+    done
+    for pod in ${2//,/ }; do
+        kubectl exec -i "$pod" -- sh -c 'cat > /data/kv.backup' <"$STATE/kv.backup"
+        kubectl exec "$pod" -- lockstep storage restore /data/kv.backup --into /data/raft \
+            --cluster "$1" --node "$pod" --voters "$2" --yes >/dev/null
+    done
+}
+
+stop_pods() {
+    kubectl delete statefulset "$release" "$release-witness" --cascade=foreground --ignore-not-found
+}
+
+restore_release() {
+    stop_pods
+    upgrade --set restore.enabled=true --wait
+    restore_volumes "$@"
+    stop_pods
+    upgrade --set restore.enabled=false --set "cluster=$1"
+}
+
+check_restored() {
+    start_writer
+    [ "$(limit=60 redis "$service" exists after-backup)" = 0 ] || fail "a write after the backup survived the restore"
+    check_writes "$1"
+}
+
+step_image() {
+    [ -f examples/kv/target/lockstep.jar ] || fail "build first: mvn -q -Dquick -DskipTests -pl examples/kv -am package"
+    export DOCKER_BUILDKIT=0
+    raft-harness/src/main/resources/dev/lockstep/raft/harness/docker/rootfs.sh jre sleep mv date rm | docker import - base
+    printf 'FROM base\nENTRYPOINT ["sleep", "infinity"]' | docker build -q -t pause:local -
+    docker build -q --network host --build-arg BASE=base -t lockstep-kv:local -t lockstep-kv:next examples/kv
+    docker save pause:local lockstep-kv:local lockstep-kv:next | ctr -n k8s.io images import -
+}
+
+step_install() {
+    local log
+    uninstall
+    issue_certificates tls=DNS:kv-0,DNS:kv-1,DNS:kv-2,DNS:kv-3,DNS:kv-4
+    helm install kv $chart -f deploy/tour/values.yaml --set tls.existingSecret=nodes-tls,backups.enabled=false
+    ready kv-{0..2}
+    start_writer
+    lockstep status --wait
+    log=$(kubectl logs kv-0)
+    grep 'listening on .*TLS' <<<"$log" || fail "kv-0 does not use TLS"
+    ! grep -E '^WARNING|\[(warning|error) *\]' <<<"$log" || fail "the JVM warns"
+    [[ $(unset REDISCLI_AUTH && redis "$service" get a) == NOAUTH* ]] || fail "a client needs no password"
+    check_writes 3
+}
+
+step_kill() {
+    start_writer
+    kill_leader
+    check_writes 3
+}
+
+step_drain() {
+    start_writer
+    lockstep drain kv-1
+    await_pods condition=Ready=false kv-1
+    lockstep drain --undo kv-1
+    ready kv-1
+    check_writes 3
+}
+
+step_upgrade() {
+    start_writer
+    kubectl delete statefulset kv --cascade=orphan
+    upgrade --set image.tag=next,backups.enabled=true,backups.interval=1m
+    roll_out
+    expect_on_all_pods '.spec.containers[0].image' lockstep-kv:next
+    expect_on_all_pods '.spec.containers[0].volumeMounts[?(@.name=="backups")].mountPath' /backups
+    check_writes 3
+}
+
+step_volume() {
+    local volume
+    start_writer
+    volume=$(kubectl get pvc data-kv-1 -o 'jsonpath={.spec.volumeName}')
+    kubectl delete pvc data-kv-1 --wait=false
+    kubectl delete pod kv-1
+    started kv-1
+    [ "$(kubectl get pvc data-kv-1 -o 'jsonpath={.spec.volumeName}')" != "$volume" ] || fail "kv-1 kept its volume"
+    lockstep members replace kv-1 --all-groups
+    ready kv-1
+    check_writes 3
+}
+
+step_grow() {
+    start_writer
+    upgrade --set replicas=5 --set-json 'removedMembers=[]'
+    started kv-3 kv-4
+    lockstep members add kv-3 --all-groups
+    lockstep members add kv-4 --all-groups
+    roll_out
+    expect_members kv-{0..4}
+    check_writes 5
+}
+
+step_shrink() {
+    start_writer
+    [[ $(upgrade --set replicas=3 2>&1) == *"members remove"* ]] || fail "the chart did not refuse to stop two members"
+    lockstep members remove kv-4 --all-groups
+    lockstep members remove kv-3 --all-groups
+    upgrade --set 'replicas=3,removedMembers={kv-3,kv-4}'
+    kubectl delete pvc {data,backups}-kv-{3,4} --ignore-not-found --wait=false
+    roll_out
+    expect_members kv-{0..2}
+    expect_on_all_pods '.spec.containers[0].env[?(@.name=="LOCKSTEP_PEERS")].value' \
+        kv-0=kv-0.kv-peers:7100,kv-1=kv-1.kv-peers:7100,kv-2=kv-2.kv-peers:7100
+    check_writes 3
+}
+
+step_restore() {
+    start_writer
+    # shellcheck disable=SC2016 # the pod's shell expands it
+    await kubectl exec kv-0 -- sh -c 'set -- /backups/kv@kv-0/*/kv.backup && lockstep storage verify "$1"'
+    back_up 3
+    restore_release kv-restored kv-0,kv-1,kv-2
+    ready kv-{0..2}
+    check_restored 3
+}
+
+step_witness() {
+    release=pair
+    uninstall
+    issue_certificates pair-0=DNS:pair-0 pair-1=DNS:pair-1 pair-witness-0=DNS:pair-witness-0
+    helm install pair $chart -f deploy/tour/values.yaml \
+        --set replicas=2,witness.enabled=true,tls.existingSecret=nodes-tls,tls.perNode=true >/dev/null
+    ready pair-{0,1,witness-0}
+    start_writer
+    kill_leader
+
+    # The cordon keeps pair-1 down, so these writes need the witness.
+    lockstep status --wait --safe-to-stop pair-1
+    kubectl cordon tour
+    kubectl delete pod pair-1
+    await_writes
+    kubectl uncordon tour
+    ready pair-1
+
+    upgrade --set image.tag=next
+    roll_out
+    expect_on_all_pods '.spec.containers[0].image' lockstep-kv:next
+
+    back_up 2
+    restore_release pair-restored pair-0,pair-1 pair-witness-0
+    ready pair-{0,1}
+    started pair-witness-0
+    lockstep members add pair-witness-0 --witness --all-groups
+    ready pair-witness-0
+    expect_members pair-{0,1,witness-0}
+    check_restored 2
+}
+
+# Applies a plain manifest with the changes of values.yaml. Arguments: FILE [CLUSTER]
+apply_manifest() {
+    kubectl create --dry-run=client -o json -f "deploy/kubernetes/$1" |
+        jq --arg cluster "${2:-kv}" --arg java "$(sed -n 's/^javaOptions: //p' deploy/tour/values.yaml)" '
+            select(.kind == "StatefulSet").spec |= (.minReadySeconds = 1 | .template.spec |= (del(.affinity) |
+                .containers[0] |= (.resources.requests = {cpu: "250m", memory: "256Mi"} |
+                    (.env[]? | select(.name == "LOCKSTEP_CLUSTER").value) = $cluster |
+                    (.env[]? | select(.name == "JAVA_TOOL_OPTIONS").value) = $java)))' |
+        kubectl apply -f -
+}
+
+step_manifest() {
+    uninstall
+    kubectl create secret generic kv-admin --from-literal "token=$(openssl rand -hex 32)"
+    apply_manifest kv.yaml
+    ready kv-{0..2}
+    start_writer
+    kubectl rollout restart statefulset/kv
+    deploy/kubernetes/rollout.sh examples/kv/target/lockstep.jar
+
+    back_up 3
+    stop_pods
+    apply_manifest restore.yaml
+    kubectl rollout status statefulset/kv --timeout 3m
+    restore_volumes kv-restored kv-0,kv-1,kv-2
+    stop_pods
+    apply_manifest kv.yaml kv-restored
+    ready kv-{0..2}
+    check_restored 3
+}
+
+"step_$1"

@@ -1,0 +1,63 @@
+# shellcheck shell=bash
+# Sourced by steps.sh: a client that writes through the release's service, and the checks of its writes.
+# Each key is written once, with its name as the value. $ledger lists the acknowledged keys.
+ledger=$STATE/acknowledged
+stale=$STATE/stale-reads
+writing=$STATE/writing
+
+redis() {
+    timeout "${limit:-3}" redis-cli -h "$@" 2>&1
+}
+
+# Each command has a new connection, so the read often reaches another pod than the write.
+write_and_read() {
+    local key value
+    while [ -e "$writing" ]; do
+        key=k$EPOCHREALTIME
+        if [ "$(redis "$service" set "$key" "$key")" = OK ]; then
+            echo "$key" >>"$ledger"
+            if value=$(redis "$service" -e get "$key") && [ "$value" != "$key" ]; then
+                echo "$key='$value'" >>"$stale"
+            fi
+        fi
+        sleep 0.1
+    done
+}
+
+start_writer() {
+    service=$(kubectl get service "$release" -o 'jsonpath={.spec.clusterIP}')
+    REDISCLI_AUTH=$(kubectl get secret "$release-password" --ignore-not-found -o 'jsonpath={.data.password}' | base64 -d)
+    if [ -n "$REDISCLI_AUTH" ]; then export REDISCLI_AUTH; else unset REDISCLI_AUTH; fi
+    touch "$ledger" "$writing"
+    earlier=$(wc -l <"$ledger")
+    write_and_read &
+    writer=$!
+    await_writes
+}
+
+has_acknowledged() {
+    [ "$(wc -l <"$ledger")" -ge "$1" ]
+}
+
+await_writes() {
+    await has_acknowledged $(($(wc -l <"$ledger") + 5))
+}
+
+# Stops the writer, and reads every acknowledged key from every full node.
+check_writes() {
+    local address nodes=0
+    await_writes
+    rm "$writing"
+    wait "$writer"
+    [ ! -s "$stale" ] || fail "stale reads: $(head "$stale")"
+    for address in $(kubectl get pods -l "app.kubernetes.io/name=lockstep-$release" -o 'jsonpath={..podIP}'); do
+        xargs -n 500 echo mget <"$ledger" | limit=60 redis "$address" | diff "$ledger" - ||
+            fail "$address did not return every acknowledged write"
+        nodes=$((nodes + 1))
+    done
+    [ $nodes = "$1" ] || fail "$nodes nodes were checked, not $1"
+    tr -d k <"$ledger" | awk -v first="$earlier" -v nodes=$nodes '
+        NR > first + 1 && $1 - last > gap { gap = $1 - last }
+        { last = $1 }
+        END { printf "%d nodes have all %d acknowledged writes; longest pause: %.1f s\n", nodes, NR, gap }'
+}
