@@ -72,10 +72,10 @@ final class ClientQuota {
     void acquire(Request request, boolean reserved) {
         checkSize(request);
         if (!reserved && requestBytes > 0 && requestBytes + request.dataBytes() > limits.bytes) {
-            throw overloaded("maxBytesPerClient");
+            throw overloaded("client-server.max-bytes-per-client");
         }
         if (!reserved && requests >= limits.requests) {
-            throw overloaded("maxRequestsPerClient");
+            throw overloaded("client-server.max-requests-per-client");
         }
         requests++;
         requestBytes += request.dataBytes();
@@ -90,7 +90,7 @@ final class ClientQuota {
         if (request.dataBytes() > limits.requestBytes) {
             throw new NotDone(
                     NotDone.Reason.TOO_LARGE,
-                    "the request exceeds maxRequestBytes; nothing was done");
+                    "the request exceeds client-server.max-request-bytes; nothing was done");
         }
     }
 
@@ -101,7 +101,7 @@ final class ClientQuota {
             // Not retryable: a subscription has no deadline, so it would stall without an error.
             throw new NotDone(
                     NotDone.Reason.REFUSED,
-                    "this client has reached maxSubscriptionsPerClient ("
+                    "this client has reached client-server.max-subscriptions-per-client ("
                             + limits.subscriptions
                             + "); close some subscriptions or raise the limit");
         }
@@ -129,7 +129,7 @@ final class ClientQuota {
         if (sessionDeadlines.size() + openingSessions >= limits.sessions) {
             throw new NotDone(
                     NotDone.Reason.TOO_MANY_SESSIONS,
-                    "this client has reached maxSessionsPerClient ("
+                    "this client has reached client-server.max-sessions-per-client ("
                             + limits.sessions
                             + "); nothing was done. Close some sessions");
         }

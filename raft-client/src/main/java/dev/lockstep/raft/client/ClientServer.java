@@ -289,9 +289,9 @@ public final class ClientServer implements AutoCloseable {
                         tls == null ? "plaintext" : "TLS");
                 if (requestLimitBytes() < maxRequestBytes) {
                     ServerRuntime.LOG.warn(
-                            "{}: requests above {} bytes are refused although maxRequestBytes is {},"
+                            "{}: requests above {} bytes are refused although client-server.max-request-bytes is {},"
                                     + " because the heap is too small for them. Give this host a"
-                                    + " heap of eight times maxRequestBytes, or lower that setting",
+                                    + " heap of eight times that size, or lower the setting",
                             host.identity().node(),
                             requestLimitBytes(),
                             maxRequestBytes);
@@ -344,7 +344,7 @@ public final class ClientServer implements AutoCloseable {
             if (tls == null && !plaintext && !bind.isLoopbackAddress()) {
                 throw new IllegalArgumentException(
                         listen
-                                + " is not a loopback address, and without TLS others on the network could read and change the data. Set tls or, on a trusted network, plaintext");
+                                + " is not a loopback address, and without TLS others on the network could read and change the data. Set tls.* or, on a trusted network, client-server.plaintext");
             }
             if (advertise == null && bind.isAnyLocalAddress()) {
                 throw new IllegalArgumentException(

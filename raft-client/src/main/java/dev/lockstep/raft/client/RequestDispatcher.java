@@ -424,7 +424,8 @@ final class RequestDispatcher {
                 && !(request instanceof Request.Proposal)
                 && quota.hasTooManyUnsentBytes()) {
             return new Response.Failure(
-                    ClientQuota.overloaded("maxBytesPerClient in unread responses"));
+                    ClientQuota.overloaded(
+                            "client-server.max-bytes-per-client in unread responses"));
         }
         return sendable(request, response);
     }

@@ -219,7 +219,7 @@ final class ServerConnection extends FrameHandler {
     void tick(long elapsedMillis) {
         if ((dispatcher == null || !dispatcher.wasAuthorized())
                 && ageMillis >= server.limits().handshakeTimeout().toMillis()) {
-            drop("it made no authorized request within handshakeTimeout");
+            drop("it made no authorized request within client-server.handshake-timeout");
         } else if (idleMillis >= IDLE_MILLIS) {
             drop("it is silent or does not read its responses");
         } else if (memory.tickAndCheckStall(elapsedMillis, hasUnsent())) {

@@ -136,7 +136,7 @@ final class ServerRuntime {
                     "Cannot listen for clients on "
                             + address
                             + ": "
-                            + bound.cause().getMessage()
+                            + LogText.reason(bound.cause())
                             + ". Choose a free port on an address of this machine",
                     bound.cause());
         }
@@ -155,7 +155,7 @@ final class ServerRuntime {
             warn(
                     "refused client "
                             + remote
-                            + ": maxConnections or maxConnectionsPerClient is reached",
+                            + ": client-server.max-connections or client-server.max-connections-per-client is reached",
                     null);
             var unused = channel.close();
             return;
@@ -188,7 +188,7 @@ final class ServerRuntime {
             throw new Overloaded(
                     "client "
                             + client
-                            + " has reached maxConnectionsPerClient; share one RaftClient per process, and raise the limit if more processes than that share one address or certificate",
+                            + " has reached client-server.max-connections-per-client; share one RaftClient per process, and raise the limit if more processes than that share one address or certificate",
                     Duration.ofSeconds(1));
         }
         return quota;

@@ -155,6 +155,6 @@ final class SubscriptionMemory {
                 NotDone.Reason.REFUSED,
                 "the host's memory for subscriptions is short, and this client is among those that"
                         + " hold the most; no event was skipped. Close some subscriptions, or raise"
-                        + " the host's memoryBytes");
+                        + " the host's memory-bytes");
     }
 }

@@ -257,7 +257,7 @@ class RaftClientTest {
         long index = group.proposeStamped(X).get().index();
         var first = group.nextEvents("x", index);
         assertThat(failure(group.nextEvents("x", index)))
-                .hasMessageContaining("maxSubscriptionsPerClient");
+                .hasMessageContaining("client-server.max-subscriptions-per-client");
         first.cancel(false);
         until(() -> failure(group.nextEvents("x", 0)) == null);
         var nested = group.nextEvents("x", index).thenApply(page -> group.propose(X).join());

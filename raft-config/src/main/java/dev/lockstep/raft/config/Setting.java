@@ -1,5 +1,7 @@
 package dev.lockstep.raft.config;
 
+import dev.lockstep.raft.model.LogText;
+import dev.lockstep.raft.runtime.options.OptionText;
 import java.util.function.Function;
 
 /**
@@ -13,7 +15,8 @@ record Setting(String key, Object value, String source) {
         try {
             return parser.apply(value);
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException(this + ": " + e.getMessage(), e);
+            throw new IllegalArgumentException(
+                    this + ": " + OptionText.withKeys(LogText.reason(e), Keys.ALL), e);
         } catch (ArithmeticException e) {
             throw new IllegalArgumentException(this + ": the value is too large", e);
         }

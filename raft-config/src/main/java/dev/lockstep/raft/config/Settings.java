@@ -1,5 +1,7 @@
 package dev.lockstep.raft.config;
 
+import dev.lockstep.raft.model.LogText;
+import dev.lockstep.raft.runtime.options.OptionText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +57,10 @@ record Settings(Map<String, Setting> byKey) {
                         }
                     });
             throw new IllegalArgumentException(
-                    String.join(" and ", origins) + ": " + e.getMessage(), e);
+                    String.join(" and ", origins)
+                            + ": "
+                            + OptionText.withKeys(LogText.reason(e), Keys.ALL),
+                    e);
         }
     }
 }

@@ -76,12 +76,12 @@ class ConfiguredHostTest {
                                                 "groups.a.max-payload-bytes",
                                                 "2MiB"))
                                 ::start)
-                .hasMessageContainingAll("group a", "maxPayloadBytes 2097152");
+                .hasMessageContainingAll("group a", "max-payload-bytes 2097152");
         assertThatThrownBy(
                         builder(Map.of("host-cache-bytes", 1))
                                         .groupOptions("a", RaftOptions.defaults())
                                 ::start)
-                .hasMessageContainingAll("group a", "hostCacheBytes");
+                .hasMessageContainingAll("group a", "host-cache-bytes");
         assertThat(directory).isEmptyDirectory();
     }
 
@@ -114,7 +114,7 @@ class ConfiguredHostTest {
                         .groupOptions(name -> RaftOptions.defaults())
                         .start()) {
             assertThatThrownBy(() -> host.open("a", new Echo()))
-                    .hasMessageContainingAll("group a", "hostPendingBytes");
+                    .hasMessageContainingAll("group a", "host-pending-bytes");
             assertThat(host.groups()).isEmpty();
         }
     }

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.model;
 
 import java.util.HexFormat;
+import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +44,29 @@ public final class LogText {
      */
     public static Throwable escapeMessages(Throwable thrown) {
         return isSafe(thrown, new int[1]) ? thrown : copy(thrown, new int[1]);
+    }
+
+    /**
+     * Returns an exception's message, unescaped. If it has none, returns its type and the reason of
+     * its cause.
+     */
+    public static String reason(Throwable thrown) {
+        StringJoiner text = new StringJoiner(": ");
+        Throwable next = thrown;
+        for (int depth = 0; next != null && depth < MAX_THROWABLES; depth++) {
+            String message = next.getMessage();
+            Throwable cause = next.getCause();
+            if (message != null && !message.isBlank()) {
+                // Netty appends the address to the message of a failed connect, even to a null one.
+                if (cause != null && message.startsWith("null: ")) {
+                    message = cause.getClass().getName() + message.substring("null".length());
+                }
+                return text.add(message).toString();
+            }
+            text.add(next.getClass().getName());
+            next = cause;
+        }
+        return text.toString();
     }
 
     private static boolean isSafe(Throwable thrown, int[] visited) {

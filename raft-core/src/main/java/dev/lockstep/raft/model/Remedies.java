@@ -44,7 +44,7 @@ final class Remedies {
             case FOUNDING_MISMATCH ->
                     "Follow the message. All nodes need the same initial voters, and the same history of the group.";
             case FOUNDING_WAITS ->
-                    "Start the nodes named in the message, and open the group on each.";
+                    "If the nodes named in the message are running, run 'lockstep doctor' on each, and check peers, transport.bind-address and the firewall in both directions. Otherwise start them. Each must open the group.";
             case WRONG_PEER ->
                     "Correct the peers, cluster or node setting, or stop the duplicate process.";
             case PEER_AUTH_FAILED ->

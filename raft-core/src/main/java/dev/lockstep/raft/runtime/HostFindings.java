@@ -44,6 +44,7 @@ public final class HostFindings {
     private static final String UNNAMED = "application";
 
     private final NodeId self;
+    private final Transport transport;
     private final Clock clock;
     private final HostInspector inspector;
     private final OptionChanger options;
@@ -64,6 +65,7 @@ public final class HostFindings {
             CapabilityTable capabilities,
             WitnessCheck witnesses) {
         this.self = store.identity().node();
+        this.transport = transport;
         this.clock = clock;
         this.inspector = inspector;
         this.options = options;
@@ -126,6 +128,8 @@ public final class HostFindings {
                     HostFinding.critical(
                             ReadinessCheck.NAME, unchecked, "Start it again, if it is needed."));
         } else {
+            // First, because it may be the cause of the groups' findings.
+            run(MemberChecks.NODES, transport::findings, all);
             checkGroups(all);
             checkHost(all);
             sources.forEach(source -> run(UNNAMED, source, all));
@@ -144,7 +148,7 @@ public final class HostFindings {
 
     /** These checks pass only if no part of them raises an alarm. */
     private static boolean isContradicted(HostFinding passed, List<HostFinding> all) {
-        if (passed.check().equals(WitnessCheck.NAME)) {
+        if (passed.check().equals(WitnessCheck.NAME) || passed.check().equals(MemberChecks.NODES)) {
             return all.stream()
                     .anyMatch(each -> each.isAlarm() && each.check().equals(passed.check()));
         }

@@ -71,7 +71,7 @@ public final class ResultAccount implements AutoCloseable {
         return new Overloaded(
                 "earlier results still wait for their client, peer or callback executor, and have"
                         + " used its share of the memory budget; nothing was done. Send fewer"
-                        + " requests at once, or raise memoryBytes",
+                        + " requests at once, or raise memory-bytes",
                 Duration.ofMillis(10));
     }
 

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.spi;
 
 import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.NodeId;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
@@ -74,6 +75,14 @@ public interface Transport extends AutoCloseable {
 
     /** Returns the CAs that now identify peers. Must be thread-safe. The default is empty. */
     default List<X509Certificate> trustedAuthorities() {
+        return List.of();
+    }
+
+    /**
+     * Returns the problems that only the transport can see, for the host's findings. Called on any
+     * thread; must not block.
+     */
+    default List<HostFinding> findings() {
         return List.of();
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.NoRouteToHostException;
 import org.junit.jupiter.api.Test;
 
 class LogTextTest {
@@ -39,5 +40,16 @@ class LogTextTest {
         assertThatThrownBy(() -> GroupId.of("x\nFORGED")).hasMessageNotContaining("\n");
         assertThatThrownBy(() -> NodeId.of("x\n".repeat(40))).hasMessageNotContaining("\n");
         assertThat(new Fault(Fault.Code.BUG, "x\nFORGED").toString()).doesNotContain("\n");
+    }
+
+    @Test
+    void reasonReplacesAMissingMessage() {
+        Exception bare = new NoRouteToHostException();
+        assertThat(LogText.reason(new Exception("refused", bare))).isEqualTo("refused");
+        assertThat(LogText.reason(bare)).isEqualTo("java.net.NoRouteToHostException");
+        assertThat(LogText.reason(new Exception("null: a:1", bare)))
+                .isEqualTo("java.net.NoRouteToHostException: a:1");
+        assertThat(LogText.reason(new Exception(null, new Exception("reset"))))
+                .isEqualTo("java.lang.Exception: reset");
     }
 }

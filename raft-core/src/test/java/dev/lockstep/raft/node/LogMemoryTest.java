@@ -87,7 +87,7 @@ class LogMemoryTest {
 
         assertThat(proposeUntilRefused(group, LARGE))
                 .isInstanceOf(Overloaded.class)
-                .hasMessageContainingAll("not yet synced", "memoryBytes");
+                .hasMessageContainingAll("not yet synced", "memory-bytes");
         assertThat(proposeUntilRefused(group, Payload.wrap(new byte[999]))).isNotNull();
         assertThat(proposeUntilRefused(cluster.on(ThreeHosts.otherThan(leader)), LARGE))
                 .isInstanceOf(Overloaded.class);
@@ -260,7 +260,7 @@ class LogMemoryTest {
                 pending.add(alone.propose(Payload.of(1)));
             }
             assertThat(failureOf(pending.get(pending.size() - 1)))
-                    .hasMessageContaining("memoryBytes is " + BUDGET_BYTES);
+                    .hasMessageContaining("memory-bytes is " + BUDGET_BYTES);
         }
         get(cluster.on(node).propose(LARGE));
         assertThat(owners(cluster.host(node), "memory/requests"))

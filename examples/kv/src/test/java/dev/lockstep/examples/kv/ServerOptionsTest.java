@@ -36,15 +36,15 @@ class ServerOptionsTest {
                 "--http-port=0",
                 "--http-bind=no such host");
         assertRefuses(2, "--application-version must be 1 to 2", with("--application-version=3"));
-        assertRefuses(2, "electionTimeout", with("--election-timeout=1"));
+        assertRefuses(2, "election-timeout must", with("--election-timeout=1"));
         assertRefuses(2, "cluster id may contain only", with("--cluster=a b"));
         assertRefuses(2, "the segment size must be a multiple of", with("--segment-bytes=1"));
-        assertRefuses(2, "snapshotBytes", with("--snapshot-bytes=0"));
+        assertRefuses(2, "snapshot-bytes", with("--snapshot-bytes=0"));
         assertRefuses(
                 2, "bytes per second must be positive", with("--snapshot-bytes-per-second=-1"));
-        assertRefuses(2, "keptLogBytes", with("--kept-log-bytes=-1"));
+        assertRefuses(2, "kept-log-bytes", with("--kept-log-bytes=-1"));
         assertRefuses(2, "a zone name", with("--zone=eu west"));
-        assertRefuses(2, "cacheBytes", with("--cache-bytes=-1"));
+        assertRefuses(2, "cache-bytes", with("--cache-bytes=-1"));
     }
 
     @Test

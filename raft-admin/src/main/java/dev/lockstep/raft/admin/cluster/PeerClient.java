@@ -1,6 +1,7 @@
 package dev.lockstep.raft.admin.cluster;
 
 import com.google.gson.Gson;
+import dev.lockstep.raft.model.LogText;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -90,7 +91,7 @@ public final class PeerClient implements AutoCloseable {
         }
         return failure instanceof TimeoutException
                 ? "its admin endpoint did not respond in time"
-                : Objects.requireNonNullElse(failure.getMessage(), failure.toString());
+                : LogText.reason(failure);
     }
 
     /**

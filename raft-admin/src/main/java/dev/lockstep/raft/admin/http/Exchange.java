@@ -257,7 +257,7 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
                                 (done, failure) -> {
                                     permits.release();
                                     if (failure != null) {
-                                        audit("not delivered: " + failure.getMessage());
+                                        audit("not delivered: " + LogText.reason(failure));
                                         disconnect();
                                     }
                                 });

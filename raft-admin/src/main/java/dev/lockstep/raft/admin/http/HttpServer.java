@@ -1,5 +1,6 @@
 package dev.lockstep.raft.admin.http;
 
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.spi.FileDescriptors;
 import dev.lockstep.raft.transport.netty.platform.SocketBackend;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
@@ -136,7 +137,7 @@ public final class HttpServer implements AutoCloseable {
                             .formatted(
                                     address.getHostString(),
                                     address.getPort(),
-                                    bound.cause().getMessage()),
+                                    LogText.reason(bound.cause())),
                     bound.cause());
         }
         listener = bound.channel();

@@ -38,7 +38,7 @@ final class ApiException extends RuntimeException {
         try {
             return parser.get();
         } catch (IllegalArgumentException e) {
-            throw badRequest(String.valueOf(e.getMessage()));
+            throw badRequest(LogText.reason(e));
         }
     }
 
@@ -50,7 +50,7 @@ final class ApiException extends RuntimeException {
         if (failure instanceof ApiException known) {
             return known;
         }
-        String message = String.valueOf(failure.getMessage());
+        String message = LogText.reason(failure);
         if (failure instanceof NotDone notDone) {
             NotDone.Reason reason = notDone.reason();
             return notDone(

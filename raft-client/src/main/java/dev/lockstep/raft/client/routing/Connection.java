@@ -158,7 +158,8 @@ final class Connection extends FrameHandler {
     private void connect(InetSocketAddress resolved) {
         ClientPortTls tls = settings.tls();
         if (tls == null && !settings.plaintext() && !resolved.getAddress().isLoopbackAddress()) {
-            refuse("it is not a loopback address. Set tls or, on a trusted network, plaintext");
+            refuse(
+                    "it is not a loopback address. Set tls or, on a trusted network, client.plaintext");
         }
         if (closed) {
             return;
@@ -181,7 +182,7 @@ final class Connection extends FrameHandler {
                         .addListener(
                                 connected -> {
                                     if (!connected.isSuccess()) {
-                                        close(String.valueOf(connected.cause().getMessage()));
+                                        close(LogText.reason(connected.cause()));
                                     }
                                 });
     }
@@ -431,7 +432,7 @@ final class Connection extends FrameHandler {
             return;
         }
         closed = true;
-        ClientRuntime.LOG.debug("{}", cause.getMessage());
+        ClientRuntime.LOG.debug("{}", LogText.reason(cause));
         for (Long id : List.copyOf(pending.keySet())) {
             Pending request = pending.get(id); // an earlier handler may have withdrawn it
             if (request != null && affected.test(request)) {

@@ -187,7 +187,7 @@ final class GroupCalls implements Router.Listener {
                                     + call.request.dataBytes()
                                     + " bytes exceeds the host's limit of "
                                     + target.maxRequestBytes()
-                                    + " bytes (maxRequestBytes), which is at most an eighth of its"
+                                    + " bytes (client-server.max-request-bytes), which is at most an eighth of its"
                                     + " heap. Split the payload, or raise that limit"));
         } else if (call.isTooLateToRetry(client.settings().timeout(), System::nanoTime)) {
             fail(call, Objects.requireNonNull(call.lastFailure));

@@ -17,12 +17,12 @@ import java.util.TreeSet;
 
 /** Checks that the members of a host's groups are connected, and how their votes are spread. */
 public final class MemberChecks {
-    private static final String NODES = "nodes";
+    public static final String NODES = "nodes";
     private static final String VOTERS = "voters";
     private static final String REPLACE_NODE =
-            "Start that node, or repair the network. If it is gone for good, run 'lockstep members replace' or 'lockstep members remove'.";
+            "Start that node if it is down; otherwise run 'lockstep doctor' on it, and check the network. If it is gone for good, run 'lockstep members replace' or 'lockstep members remove'.";
     private static final String KEEP_NODE =
-            "Start that node, or repair the network. Keep its data directory: it may hold the only copy of the latest writes. If that is destroyed and no node has a leader, see 'lockstep storage recover'.";
+            "Start that node if it is down; otherwise run 'lockstep doctor' on it, and check the network. Keep its data directory: it may hold the only copy of the latest writes. If that is destroyed and no node has a leader, see 'lockstep storage recover'.";
 
     private MemberChecks() {}
 

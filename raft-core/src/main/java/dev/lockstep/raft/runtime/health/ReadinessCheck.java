@@ -72,7 +72,7 @@ public final class ReadinessCheck {
                         NAME,
                         subject(groups) + " " + cause,
                         cause.equals(NO_LEADER)
-                                ? "Start a majority of the voters, and check the network between them. A witness cannot lead, so one of them must be a full replica with the latest writes. If this node was removed, stop it."
+                                ? "A majority of the voters must run and reach each other: start any that are down, and check the network. A witness cannot lead, so one of them must be a full replica with the latest writes. If this node was removed, stop it."
                                 : "Wait if the node has just started. Otherwise check its disk, and look in its log for a stalled state machine.")
                 .inGroup(groups.get(0));
     }

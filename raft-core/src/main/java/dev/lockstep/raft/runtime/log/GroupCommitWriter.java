@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.model.WrittenLog;
 import dev.lockstep.raft.runtime.logging.Loggers;
@@ -486,7 +487,7 @@ public final class GroupCommitWriter {
         return new Fault(
                 Fault.Code.DISK_FULL,
                 "the log has no free space: "
-                        + cause.getMessage()
+                        + LogText.reason(cause)
                         + ". Acknowledged writes are safe. Replicas on this host accept no "
                         + "entries, but vote and respond while the log's reserve lasts. Leaders"
                         + " transfer leadership to a voter with free space, or refuse proposals"
@@ -501,7 +502,7 @@ public final class GroupCommitWriter {
                 "a write of group '"
                         + group
                         + "' is inconsistent with its log on this host: "
-                        + cause.getMessage()
+                        + LogText.reason(cause)
                         + ". It was not written. Acknowledged writes are safe, and other groups"
                         + " are unaffected. This replica has stopped: close the group and open "
                         + "it again. This is a bug in Lockstep; please report it.");

@@ -28,7 +28,7 @@ public final class LogRateLimiter {
         if (line == MAX_PER_SECOND + 1) {
             LOG.warn(
                     "More than {} log messages about groups in one second; "
-                            + "suppressing the rest. RaftHost.status and RaftListener still "
+                            + "suppressing the rest. 'lockstep status' and listeners still "
                             + "report every fault",
                     MAX_PER_SECOND);
         }

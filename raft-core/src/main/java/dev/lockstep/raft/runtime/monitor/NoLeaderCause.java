@@ -40,7 +40,7 @@ public final class NoLeaderCause {
             return self
                     + " is not a member of the group (last known voters: "
                     + voters
-                    + "). A node becomes one through RaftHost.join(...) or changeMembers(...)";
+                    + "). A node becomes one through 'lockstep members add' or, in code, RaftHost.join(...)";
         }
         List<NodeId> missing =
                 voters.stream()

@@ -110,7 +110,7 @@ public final class PeerDelays {
                             + " this one is short of CPU or was paused, or the network is"
                             + " congested. Data is safe, but timeouts are stretched {} times until"
                             + " responses are prompt, so failover is slower. Check CPU limits and"
-                            + " garbage collection, or let idle groups quiesce with sleepAfter",
+                            + " garbage collection, or let idle groups quiesce with sleep-after",
                     node,
                     sample / 1_000_000,
                     timeoutNanos / 1_000_000,

@@ -171,19 +171,21 @@ public final class GroupOptions {
 
     private void check(GroupId group, RaftOptions options, RaftOptions host) {
         String context = "group " + group + ": ";
-        checkShared(context + "hostCacheBytes", options.hostCacheBytes(), host.hostCacheBytes());
+        checkShared(context + "host-cache-bytes", options.hostCacheBytes(), host.hostCacheBytes());
         checkShared(
-                context + "hostPendingBytes", options.hostPendingBytes(), host.hostPendingBytes());
+                context + "host-pending-bytes",
+                options.hostPendingBytes(),
+                host.hostPendingBytes());
         if (!options.sleepAfter().isZero()
                 && !options.electionTimeout().equals(host.electionTimeout())) {
             throw new IllegalArgumentException(
                     context
-                            + "electionTimeout ("
+                            + "election-timeout ("
                             + options.electionTimeout()
                             + ") differs from the host's ("
                             + host.electionTimeout()
                             + "), but sleeping groups share the host's failure detector. Use the"
-                            + " host's electionTimeout, or set sleepAfter to zero for this group");
+                            + " host's election-timeout, or set sleep-after to zero for this group");
         }
         checkMessageSize(context, options);
     }
@@ -211,15 +213,15 @@ public final class GroupOptions {
                     context
                             + "the transport carries messages of up to "
                             + maxMessageBytes
-                            + " bytes, which is too little for maxPayloadBytes "
+                            + " bytes, which is too little for max-payload-bytes "
                             + options.maxPayloadBytes()
-                            + ", maxAppendBytes "
+                            + ", max-append-bytes "
                             + options.maxAppendBytes()
-                            + " and snapshotChunkBytes "
+                            + " and snapshot-chunk-bytes "
                             + options.snapshotChunkBytes()
                             + ", and "
                             + MESSAGE_OVERHEAD_BYTES
-                            + " bytes of overhead. Raise its limit on every host, or lower these");
+                            + " bytes of overhead. Raise its limit (transport.max-frame-bytes) on every host, or lower these");
         }
     }
 }

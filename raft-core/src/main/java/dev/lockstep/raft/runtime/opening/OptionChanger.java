@@ -1,12 +1,14 @@
 package dev.lockstep.raft.runtime.opening;
 
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.runtime.capability.AttributeExchange;
 import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.liveness.HostFailureDetector;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.options.ChangeRules;
+import dev.lockstep.raft.runtime.options.GroupKey;
 import dev.lockstep.raft.runtime.options.OptionText;
 import dev.lockstep.raft.runtime.options.Overrides;
 import dev.lockstep.raft.runtime.options.PeerTimeouts;
@@ -114,7 +116,9 @@ public final class OptionChanger {
                         return next;
                     });
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException(e.getMessage() + ". No option was changed", e);
+            List<String> keys = GroupKey.ALL.stream().map(GroupKey::name).toList();
+            throw new IllegalArgumentException(
+                    OptionText.withKeys(LogText.reason(e), keys) + ". No option was changed", e);
         }
     }
 

@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.opening;
 
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
@@ -171,7 +172,7 @@ final class ReplicaReset {
                     finish(null);
                     readmit(replica);
                 },
-                cause -> finish(interrupted(String.valueOf(cause.getMessage()))));
+                cause -> finish(interrupted(LogText.reason(cause))));
     }
 
     /** Asks for the old member's place until a leader replicates to the new one. */

@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.options;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -149,5 +150,19 @@ public final class OptionText {
             throw new IllegalArgumentException("the value is not a whole number of" + unit);
         }
         return number.longValueExact();
+    }
+
+    /** Respells the Java names of options in a builder's message as the given keys spell them. */
+    public static String withKeys(String message, List<String> keys) {
+        String result = message;
+        for (String key : keys) {
+            String name = key.substring(key.lastIndexOf('.') + 1);
+            String javaName =
+                    Pattern.compile("-(.)")
+                            .matcher(name)
+                            .replaceAll(letter -> letter.group(1).toUpperCase(Locale.ROOT));
+            result = result.replaceAll("(?<![^ (])" + javaName + "\\b", name);
+        }
+        return result;
     }
 }

@@ -281,25 +281,25 @@ public final class AdmissionControl {
     private String describe(Limit limit) {
         RaftOptions options = source.options();
         return switch (limit) {
-            case GROUP_PENDING -> "maxPendingBytes is " + options.maxPendingBytes();
+            case GROUP_PENDING -> "max-pending-bytes is " + options.maxPendingBytes();
             case HOST_PENDING ->
-                    "hostPendingBytes is " + options.hostPendingBytes() + " for all groups";
+                    "host-pending-bytes is " + options.hostPendingBytes() + " for all groups";
             case HOST_ENTRIES ->
-                    "the entries in flight exceed hostCacheBytes plus hostPendingBytes";
+                    "the entries in flight exceed host-cache-bytes plus host-pending-bytes";
             case MEMORY ->
-                    "requests fill their share of the memory budget (memoryBytes is "
+                    "requests fill their share of the memory budget (memory-bytes is "
                             + budget.limitBytes()
                             + ")";
             case CALLBACKS ->
                     "results that wait for a slow or blocked callback fill their share of the memory"
-                            + " budget (memoryBytes is "
+                            + " budget (memory-bytes is "
                             + budget.limitBytes()
                             + ")";
             case LEADER ->
                     leads()
-                            ? "the leader has reached maxUncommittedBytes ("
+                            ? "the leader has reached max-uncommitted-bytes ("
                                     + options.maxUncommittedBytes()
-                                    + ") or maxUnappliedBytes ("
+                                    + ") or max-unapplied-bytes ("
                                     + options.maxUnappliedBytes()
                                     + ")"
                             : "the leader has just refused a proposal because it has reached one of its limits";

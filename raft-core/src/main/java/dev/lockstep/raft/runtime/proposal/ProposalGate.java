@@ -433,7 +433,7 @@ public final class ProposalGate {
                 "the leader has "
                         + (unapplied() + held())
                         + " commands to commit and apply, and is not expected to finish this one"
-                        + " within proposalTimeout ("
+                        + " within proposal-timeout ("
                         + options.proposalTimeout()
                         + "); nothing was done, try again after "
                         + retryAfter,

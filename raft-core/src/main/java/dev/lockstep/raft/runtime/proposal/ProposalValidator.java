@@ -64,7 +64,7 @@ public final class ProposalValidator {
                         + payload.size()
                         + " bytes exceeds the limit of "
                         + options.maxPayloadBytes()
-                        + " bytes (maxPayloadBytes); nothing was done");
+                        + " bytes (max-payload-bytes); nothing was done");
     }
 
     /** Returns the failure for a command that is invalid or held back, or null. */

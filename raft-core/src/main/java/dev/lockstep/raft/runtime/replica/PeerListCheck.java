@@ -26,9 +26,9 @@ final class PeerListCheck {
     private static final int GRACE_ELECTION_TIMEOUTS = 2;
 
     private static final String REMEDY =
-            "Editing peers does not change the members of an existing group. On each new node, call"
-                    + " RaftHost.join(...) instead of open(...), or add it with changeMembers(...)"
-                    + " or 'lockstep members add'";
+            "Editing peers does not change the members of an existing group. Add each new node with"
+                    + " 'lockstep members add'. In code, call RaftHost.join(...) instead of open(...),"
+                    + " or changeMembers(...)";
 
     private final RaftCore core;
     private final GroupContext group;

@@ -40,7 +40,7 @@ public interface CommandSizeLimit {
                         + Math.max(limitBytes, ALWAYS_ALLOWED_BYTES)
                         + " bytes that "
                         + member
-                        + " can load (an eighth of its heap, or half of its memoryBytes if it runs"
+                        + " can load (an eighth of its heap, or half of its memory-bytes if it runs"
                         + " Lockstep 0.3); nothing was done. Split the command, or give that host"
                         + " more memory");
     }

@@ -53,7 +53,7 @@ public final class RefusalCauses {
         Duration retryAfter = retryHint.get();
         return new Overloaded(
                 "the leader's entries that are not yet synced or committed fill their share of the"
-                        + " memory budget (memoryBytes), so a disk or a quorum is slower than the writes;"
+                        + " memory budget (memory-bytes), so a disk or a quorum is slower than the writes;"
                         + " nothing was done, try again after "
                         + retryAfter,
                 retryAfter);
@@ -67,7 +67,7 @@ public final class RefusalCauses {
         Duration retryAfter = own.compareTo(leadersHint) < 0 ? leadersHint : own;
         return new Overloaded(
                 "the leader has too many uncommitted or unapplied entries, its memory budget"
-                        + " (memoryBytes) is short, or the group has used its share of the leader's log"
+                        + " (memory-bytes) is short, or the group has used its share of the leader's log"
                         + " ('lockstep resources' shows the last two); nothing was done, try again after "
                         + retryAfter,
                 retryAfter);

@@ -69,7 +69,7 @@ public final class SessionCompletion implements Completion {
                     didNotRun(
                             NotDone.Reason.SESSION_FULL,
                             "the limit on retained results was reached for this "
-                                    + "session (maxSessionAnswers) or for the group (its quota, a share of the smallest memory budget), "
+                                    + "session (max-session-answers) or for the group (its quota, a share of the smallest memory budget), "
                                     + "because clients are still waiting for older results"
                                     + WHERE_TO_SEE_BUDGETS);
             case FORGOTTEN ->
@@ -83,7 +83,7 @@ public final class SessionCompletion implements Completion {
                             NotDone.Reason.TOO_MANY_SESSIONS,
                             "group "
                                     + group
-                                    + " has reached its limit on sessions (maxSessions) or "
+                                    + " has reached its limit on sessions (max-sessions) or "
                                     + "their quota, a share of the smallest memory budget: close some sessions, or wait "
                                     + "for idle ones to expire"
                                     + WHERE_TO_SEE_BUDGETS);

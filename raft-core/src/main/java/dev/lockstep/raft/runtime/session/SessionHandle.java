@@ -153,7 +153,7 @@ public final class SessionHandle {
                             + inFlight.lowest()
                             + " and has since proposed up to "
                             + inFlight.last()
-                            + " (maxSessionAnswers is "
+                            + " (max-session-answers is "
                             + limit
                             + "); nothing was done, try again when that command has completed");
         }

@@ -98,8 +98,7 @@ final class RecoverCommand {
                 "Created %s. The recovery is recorded in its file '%s' and in the "
                         + "log. Start node %s of cluster %s from it, then start the other hosts"
                         + " from empty directories, with this node among their peers,"
-                        + " and add them with 'lockstep members add' or"
-                        + " changeMembers.",
+                        + " and add them with 'lockstep members add'.",
                 into, AuditRecord.FILE, identity.node(), cluster);
     }
 

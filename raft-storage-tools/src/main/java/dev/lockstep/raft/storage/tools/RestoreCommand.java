@@ -155,7 +155,7 @@ final class RestoreCommand {
                 "Created %s. The restore is recorded in its file '%s' and at the end "
                         + "of each group's log. Start node %s of cluster %s from it, then start"
                         + " the other hosts from empty directories and add them with "
-                        + "'lockstep members add' or changeMembers.",
+                        + "'lockstep members add'.",
                 into, AuditRecord.FILE, voters.self(), cluster);
     }
 

@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage.meta;
 
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.PeerBoots;
@@ -144,7 +145,7 @@ public final class PeerBootStore implements PeerBoots, Closeable {
             }
             return null;
         } catch (DiskFullException e) {
-            LOG.warn("{} in {} could not be written: {}", PeersFile.NAME, disk, e.getMessage());
+            LOG.warn("{} in {} could not be written: {}", PeersFile.NAME, disk, LogText.reason(e));
             return diskFull(e);
         } catch (IOException | RuntimeException | Error e) {
             LOG.error("{} in {} could not be written", PeersFile.NAME, disk, e);

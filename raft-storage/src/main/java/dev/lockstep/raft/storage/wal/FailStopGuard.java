@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage.wal;
 
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.storage.io.DiskIo;
 import dev.lockstep.raft.storage.io.MemoryShortage;
@@ -79,7 +80,7 @@ final class FailStopGuard {
                     "the log in "
                             + disk
                             + " has stopped because a file is missing: "
-                            + cause.getMessage()
+                            + LogText.reason(cause)
                             + ". If it was moved, put it back and restart. Otherwise this host has lost data that it acknowledged: replace the node.";
             return new StorageException(new Fault(Fault.Code.STORAGE_FAILED, message), cause);
         }

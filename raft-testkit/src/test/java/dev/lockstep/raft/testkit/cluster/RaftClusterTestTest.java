@@ -180,7 +180,7 @@ class RaftClusterTestTest {
         cluster.options(RaftOptions.defaults().with().maxPayloadBytes(10).build());
         ReplicatedGroup<Sum> sum = cluster.open("sum", Sum::new);
         assertThatThrownBy(() -> sum.on("n1").propose(Payload.of("more than ten")).join())
-                .hasMessageContaining("maxPayloadBytes");
+                .hasMessageContaining("max-payload-bytes");
         cluster.stop("n1");
         cluster.options(RaftOptions.defaults()).start("n1");
         assertThat(sum.onLeader().propose(ONE).join()).isEqualTo(ONE);

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.transport.netty;
 
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
@@ -301,6 +302,12 @@ public final class NettyTransport implements Transport {
     public @Nullable InetAddress connectedAddress(NodeId peer) {
         TransportRuntime running = runtime;
         return running == null ? null : running.connectedAddress(peer);
+    }
+
+    @Override
+    public List<HostFinding> findings() {
+        TransportRuntime running = runtime;
+        return running == null ? List.of() : running.findings();
     }
 
     /** Returns the current counter values. */

@@ -55,7 +55,7 @@ class NettyOptionsTest {
                         .transport(NettyTransport.plaintext(small));
         assertThatThrownBy(host::start)
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContainingAll("65536", "maxPayloadBytes", "1048576");
+                .hasMessageContainingAll("65536", "max-payload-bytes", "1048576");
         assertThat(folder).isEmptyDirectory();
     }
 

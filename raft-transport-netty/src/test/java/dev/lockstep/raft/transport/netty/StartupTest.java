@@ -5,17 +5,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.Transport;
 import dev.lockstep.raft.transport.netty.address.ExplainingResolver;
-import dev.lockstep.raft.transport.netty.address.ListenAddress;
+import dev.lockstep.raft.transport.netty.address.LoopbackCheck;
 import dev.lockstep.raft.transport.netty.address.NameLookup;
 import dev.lockstep.raft.transport.netty.platform.Dependencies;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.List;
@@ -118,10 +120,16 @@ class StartupTest {
         "0.0.0.0, 192.0.2.1, false"
     })
     void loopbackWarningNeedsARemotePeer(String bound, String peer, boolean warns) {
-        String warning =
-                ListenAddress.loopbackWarning(
-                        new InetSocketAddress(bound, 1), new InetSocketAddress(peer, 1));
-        assertThat(warning != null).isEqualTo(warns);
+        NodeId other = NodeId.of("n2");
+        LoopbackCheck check = new LoopbackCheck(SELF.node(), false);
+        check.listensOn(new InetSocketAddress(bound, 7100));
+        check.dials(other, new InetSocketAddress(peer, 1));
+        assertThat(check.findings(node -> false))
+                .hasSize(warns ? 1 : 0)
+                .allMatch(each -> each.remedy().contains("transport.bind-address=0.0.0.0:7100"));
+        assertThat(check.findings(other::equals)).as("behind a proxy").isEmpty();
+        check.dials(other, new InetSocketAddress(InetAddress.getLoopbackAddress(), 1));
+        assertThat(check.findings(node -> false)).as("after the peer has moved").isEmpty();
     }
 
     @Test

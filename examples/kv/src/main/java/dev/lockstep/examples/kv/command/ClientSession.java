@@ -24,7 +24,7 @@ public final class ClientSession {
      */
     private volatile long lastWrite;
 
-    private volatile boolean closed;
+    private volatile boolean waitsEnded;
 
     /**
      * @param loop the connection's event loop
@@ -70,13 +70,18 @@ public final class ClientSession {
     }
 
     /** Returns whether the client has disconnected. Callable from any thread. */
-    boolean isClosed() {
-        return closed;
+    boolean waitsEnded() {
+        return waitsEnded;
     }
 
     public void close() {
-        closed = true;
+        endWaits();
         subscriber.close();
+    }
+
+    /** Makes every current and later WAIT reply after its next poll. */
+    public void endWaits() {
+        waitsEnded = true;
     }
 
     /** Returns the client's name, which is empty until set. */

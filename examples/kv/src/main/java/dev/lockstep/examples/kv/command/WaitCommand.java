@@ -93,7 +93,7 @@ final class WaitCommand {
         if (found != null) {
             copies = found;
         }
-        if (found != null && found >= wanted || session.isClosed()) {
+        if (found != null && found >= wanted || session.waitsEnded()) {
             finish();
         } else if (why != null && isFinal(why)) {
             answer.completeExceptionally(why);

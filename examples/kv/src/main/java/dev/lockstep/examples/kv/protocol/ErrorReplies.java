@@ -1,5 +1,6 @@
 package dev.lockstep.examples.kv.protocol;
 
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import java.util.concurrent.CompletionException;
@@ -19,7 +20,7 @@ public final class ErrorReplies {
         Throwable cause = cause(failure);
         if (cause instanceof OutcomeUnknown) {
             return "OUTCOMEUNKNOWN the command may or may not have taken effect: "
-                    + cause.getMessage();
+                    + LogText.reason(cause);
         }
         if (cause instanceof NotDone notDone) {
             return prefix(notDone.reason()) + " nothing was done: " + notDone.getMessage();

@@ -26,9 +26,6 @@ public final class RequestDecoder extends ByteToMessageDecoder {
     private static final int MAX_WORDS = 1024 * 1024;
     private static final int MAX_BULK_BYTES = 512 * 1024 * 1024;
 
-    /** A marker, a sign, 19 digits and CRLF. */
-    private static final int MAX_HEADER_BYTES = 23;
-
     private static final int NO_LENGTH = Integer.MIN_VALUE;
     private static final int CRLF = ('\r' << 8) | '\n';
 
@@ -110,9 +107,12 @@ public final class RequestDecoder extends ByteToMessageDecoder {
     private void readFirstLine(ByteBuf in, List<Object> out) {
         switch (in.getByte(in.readerIndex())) {
             case '*' -> {
-                // Redis does not reply to an empty or null array.
+                // Redis does not reply to an array whose length is zero or negative.
                 missingWords =
-                        Math.max(0, readLength(in, -1, MAX_WORDS, "invalid multibulk length"));
+                        Math.max(
+                                0,
+                                readLength(
+                                        in, Long.MIN_VALUE, MAX_WORDS, "invalid multibulk length"));
                 late = false;
             }
             case '$', '+', '-', ':' -> throw new CommandException("expected '*'");
@@ -123,7 +123,13 @@ public final class RequestDecoder extends ByteToMessageDecoder {
     /** Consumes what has arrived of a bulk string, and returns whether that was its end. */
     private boolean readWord(ByteBuf in) {
         if (missingBytes == NO_LENGTH) {
-            require(!in.isReadable() || in.getByte(in.readerIndex()) == '$', "expected '$'");
+            if (!in.isReadable()) {
+                return false;
+            }
+            byte marker = in.getByte(in.readerIndex());
+            if (marker != '$') {
+                throw new CommandException("expected '$', got '" + (char) (marker & 0xff) + "'");
+            }
             missingBytes = readLength(in, 0, MAX_BULK_BYTES, "invalid bulk length");
             if (missingBytes == NO_LENGTH) {
                 return false;
@@ -142,8 +148,11 @@ public final class RequestDecoder extends ByteToMessageDecoder {
         return true;
     }
 
-    /** Consumes a header line, or returns {@link #NO_LENGTH} if it is incomplete. */
-    private static int readLength(ByteBuf in, int min, int max, String error) {
+    /**
+     * Consumes a header line, or returns {@link #NO_LENGTH} if it is incomplete. Returns -1 for any
+     * negative length.
+     */
+    private static int readLength(ByteBuf in, long min, int max, String error) {
         int start = in.readerIndex();
         int firstDigit = start + 1;
         int sign = 1;
@@ -151,15 +160,19 @@ public final class RequestDecoder extends ByteToMessageDecoder {
         for (int at = firstDigit; at + 1 < in.writerIndex(); at++) {
             byte next = in.getByte(at);
             if (next >= '0' && next <= '9') {
-                value = value * 10 + sign * (long) (next - '0');
-                require(value >= min && value <= max && at - start < MAX_HEADER_BYTES, error);
+                int digit = next - '0';
+                // As in Redis, only the number 0 begins with a zero.
+                require(value != 0 || (at == firstDigit && (digit > 0 || sign > 0)), error);
+                require(value >= (Long.MIN_VALUE + digit) / 10, error);
+                value = value * 10 + sign * (long) digit;
+                require(value >= min && value <= max, error);
             } else if (next == '-' && at == start + 1) {
                 sign = -1;
                 firstDigit++;
             } else {
                 require(at > firstDigit && in.getShort(at) == CRLF, error);
                 in.readerIndex(at + 2);
-                return (int) value;
+                return (int) Math.max(-1, value);
             }
         }
         require(!in.isReadable() || in.getByte(in.writerIndex() - 1) != '\n', error);
@@ -174,6 +187,8 @@ public final class RequestDecoder extends ByteToMessageDecoder {
         }
         String line = in.toString(in.readerIndex(), length, StandardCharsets.ISO_8859_1);
         in.skipBytes(length + 1);
+        // Redis never runs such a line either: it is binary data from a client that is out of step.
+        require(line.indexOf(0) < 0, "NUL byte in inline request");
         List<Payload> words =
                 InlineCommandParser.split(
                         line.endsWith("\r") ? line.substring(0, length - 1) : line);

@@ -19,6 +19,7 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.timeout.IdleStateEvent;
@@ -87,6 +88,9 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
 
     /** Set after a protocol error. Later requests are ignored. */
     private boolean broken;
+
+    /** Set when the client has closed its sending side. It may still be reading replies. */
+    private boolean inputEnded;
 
     private boolean closing;
 
@@ -179,6 +183,10 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
             LingeringClose.start(context.channel());
         }
         context.flush();
+        if (inputEnded && !closing && batch == null && waiting.isEmpty() && unsentBytes == 0) {
+            closing = true;
+            var unused = context.close();
+        }
         accountForMemory();
         boolean hasCapacity =
                 waiting.memoryBytes() < MAX_WAITING_BYTES
@@ -364,14 +372,20 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
     }
 
     /**
-     * Follows the server's stop, and disconnects a client that has stopped reading: it is either
-     * dead or holding memory that others need.
+     * Follows the server's stop and the end of the input, and disconnects a client that has stopped
+     * reading: it is either dead or holding memory that others need.
      */
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // a failed close needs no handling
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event instanceof StopPhase phase) {
             stop(context, phase);
+            return;
+        }
+        if (event instanceof ChannelInputShutdownEvent) {
+            inputEnded = true;
+            session.endWaits(); // the client may be gone, and only a write would show that
+            advance(context);
             return;
         }
         ChannelOutboundBuffer unsent = context.channel().unsafe().outboundBuffer();

@@ -295,6 +295,7 @@ public final class KvServer implements AutoCloseable {
                 channel.writeAndFlush(Unpooled.wrappedBuffer(error))
                         .addListener(ChannelFutureListener.CLOSE);
             } else {
+                channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
                 ClientSession session =
                         new ClientSession(
                                 serverContext.connections().incrementAndGet(),

@@ -3,6 +3,7 @@ package dev.lockstep.examples.kv.server;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.timeout.IdleStateEvent;
@@ -49,7 +50,21 @@ final class LingeringClose extends IdleStateHandler {
     private void endOutput(Channel channel) {
         outputEnded = true;
         resetReadTimeout();
-        ((DuplexChannel) channel).shutdownOutput();
+        DuplexChannel socket = (DuplexChannel) channel;
+        if (socket.isInputShutdown()) {
+            socket.close();
+        } else {
+            socket.shutdownOutput();
+        }
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (outputEnded && event instanceof ChannelInputShutdownEvent) {
+            context.close();
+        } else {
+            context.fireUserEventTriggered(event);
+        }
     }
 
     @Override

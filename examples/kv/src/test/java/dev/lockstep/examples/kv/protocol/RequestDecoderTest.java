@@ -57,7 +57,7 @@ class RequestDecoderTest {
     @Test
     void decodesArraysAndInlineCommands() {
         assertDecodesInAnyFragmentation(
-                "PING\n\n*0\r\n*-1\r\n*2\r\n$10\r\na\n$9\r\nbcd\n\r\n$0\r\n\r\nGET é\r\nGET b\n",
+                "PING\n\n*0\r\n*-1\r\n*-5\r\n*-4294967295\r\n*-9223372036854775808\r\n*2\r\n$10\r\na\n$9\r\nbcd\n\r\n$0\r\n\r\nGET é\r\nGET b\n",
                 command("PING"),
                 command("a\n$9\r\nbcd\n", ""),
                 command("GET", "é"),
@@ -76,13 +76,25 @@ class RequestDecoderTest {
     @Test
     void nothingIsDecodedAfterMalformedInput() {
         for (String length :
-                List.of("", "-", "-2", "1-", "1x", "1\r", "4294967297", "0".repeat(30))) {
+                List.of(
+                        "",
+                        "-",
+                        "-0",
+                        "01",
+                        "-9223372036854775809",
+                        "1-",
+                        "1x",
+                        "1\r",
+                        "4294967297",
+                        "0".repeat(30))) {
             assertMalformed("*" + length + "\r\n", "invalid multibulk length");
             assertMalformed("*1\r\n$" + length + "\r\n", "invalid bulk length");
         }
         assertMalformed("*1\n", "invalid multibulk length");
         assertMalformed("*1\r\n$1\r\nab\r\n", "expected CRLF after a bulk string");
-        assertMalformed("*2\r\n$1\r\na\r\n*1\r\n", "expected '$'");
+        assertMalformed("*2\r\n$1\r\na\r\n*1\r\n", "expected '$', got '*'");
+        assertMalformed("*1\r\n$-2\r\n", "invalid bulk length");
+        assertMalformed("\0AAAA\n", "NUL byte in inline request");
         assertMalformed("+OK\r\n", "expected '*'");
     }
 

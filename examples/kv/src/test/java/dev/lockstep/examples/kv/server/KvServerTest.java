@@ -348,6 +348,32 @@ class KvServerTest {
         assertThat(server.group.log()).isEmpty();
     }
 
+    @Test
+    void halfClosedClientGetsEveryReply() throws IOException {
+        assertThat(repliesAfterHalfClose("")).isEmpty();
+        assertThat(repliesAfterHalfClose("SET k v\r\n".repeat(3000) + "*2\r\n$3\r\nDEL\r\n$1\r\nk"))
+                .isEqualTo("+OK\r\n".repeat(3000));
+        assertThat(repliesAfterHalfClose("GET k\n")).isEqualTo("$1\r\nv\r\n");
+        client.call("SET", "large", "x".repeat(1_000_000));
+        assertThat(repliesAfterHalfClose("GET large\n".repeat(12)).length())
+                .isEqualTo(12 * 1_000_012);
+    }
+
+    @Test
+    void halfCloseEndsAWaitWithoutTimeout() throws IOException {
+        server.group.copies(1);
+        assertThat(repliesAfterHalfClose("WAIT 5 0\nPING\n")).isEqualTo(":1\r\n+PONG\r\n");
+    }
+
+    private String repliesAfterHalfClose(String requests) throws IOException {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+            socket.setSoTimeout(10_000);
+            socket.getOutputStream().write(requests.getBytes(StandardCharsets.UTF_8));
+            socket.shutdownOutput();
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
     private void assertBreaks(String bytes, String error) throws IOException {
         try (RespClient breaking = server.connect()) {
             breaking.sendRaw("*1\r\n$4\r\nPING\r\n" + bytes + "*1\r\n$4\r\nPING\r\n");

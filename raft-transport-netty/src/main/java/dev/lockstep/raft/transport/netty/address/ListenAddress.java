@@ -4,9 +4,8 @@ import dev.lockstep.raft.model.PeerAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
-import org.jspecify.annotations.Nullable;
 
-/** Resolves and checks the address that a host listens on. */
+/** Resolves the address that a host listens on. */
 public final class ListenAddress {
     private ListenAddress() {}
 
@@ -23,25 +22,8 @@ public final class ListenAddress {
                             + self.port()
                             + ": "
                             + NameLookup.failure(self, e)
-                            + ". Correct the peer list, or set bindAddress.",
+                            + ". Correct the peer list, or set transport.bind-address.",
                     e);
         }
-    }
-
-    /** Returns a warning if the peer cannot reach the bound address, or else null. */
-    public static @Nullable String loopbackWarning(
-            InetSocketAddress bound, InetSocketAddress peer) {
-        if (!bound.getAddress().isLoopbackAddress()
-                || peer.isUnresolved()
-                || peer.getAddress().isLoopbackAddress()
-                || peer.getAddress().isAnyLocalAddress()) {
-            return null;
-        }
-        return "listening on the loopback address "
-                + bound
-                + ", which other machines cannot reach, but a peer is at "
-                + peer
-                + ". Check whether /etc/hosts maps this host's name to loopback (127.0.1.1 on Debian),"
-                + " or set bindAddress.";
     }
 }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.transport.netty.address;
 
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.PeerAddress;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -23,6 +24,6 @@ public interface NameLookup {
 
     /** Describes a failed lookup. The JDK's own message does not always include the name. */
     static String failure(PeerAddress peer, IOException cause) {
-        return "the DNS lookup (A/AAAA) of '" + peer.host() + "' failed: " + cause.getMessage();
+        return "the DNS lookup (A/AAAA) of '" + peer.host() + "' failed: " + LogText.reason(cause);
     }
 }

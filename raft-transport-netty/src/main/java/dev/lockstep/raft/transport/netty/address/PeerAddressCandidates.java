@@ -1,5 +1,6 @@
 package dev.lockstep.raft.transport.netty.address;
 
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.spi.PeerResolver;
@@ -140,7 +141,7 @@ public final class PeerAddressCandidates {
                         failure == null
                                 ? "its address is unknown"
                                         + ExplainingResolver.explainAbsence(resolver, node)
-                                : "its address cannot be resolved: " + failure.getMessage(),
+                                : "its address cannot be resolved: " + LogText.reason(failure),
                         failure);
             }
             for (PeerAddress address : addresses) {

@@ -6,7 +6,7 @@ import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.Transport;
-import dev.lockstep.raft.transport.netty.address.ListenAddress;
+import dev.lockstep.raft.transport.netty.address.LoopbackCheck;
 import dev.lockstep.raft.transport.netty.codec.FrameDecoder;
 import dev.lockstep.raft.transport.netty.flow.ReceiveDelay;
 import dev.lockstep.raft.transport.netty.format.MessageFormats;
@@ -18,7 +18,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoop;
 import io.netty.handler.ssl.SslHandler;
-import java.net.InetSocketAddress;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
@@ -34,10 +33,7 @@ final class ConnectionContext {
     /** The address that this host advertises; null until the resolver supplies it. */
     @Nullable PeerAddress address;
 
-    /** Null until this host listens. */
-    @Nullable InetSocketAddress bound;
-
-    private boolean warnedOfLoopback;
+    final LoopbackCheck loopback;
 
     final ConnectionSettings options;
     final Transport.Receiver receiver;
@@ -88,6 +84,7 @@ final class ConnectionContext {
             TransportCounters counters) {
         this.self = self;
         this.address = address;
+        this.loopback = new LoopbackCheck(self.node(), options.bindAddress() != null);
         this.tls = tls;
         this.tlsWork = tlsWork;
         this.options = options;
@@ -103,18 +100,6 @@ final class ConnectionContext {
 
     boolean hasInboundConnection(NodeId peer) {
         return receiveDelays.containsKey(peer);
-    }
-
-    /** Warns, once, if this host listens on loopback while a peer is elsewhere. */
-    void warnIfUnreachableFrom(InetSocketAddress peer) {
-        String warning =
-                bound == null || warnedOfLoopback
-                        ? null
-                        : ListenAddress.loopbackWarning(bound, peer);
-        if (warning != null) {
-            warnedOfLoopback = true;
-            TransportLog.LOG.warn("{}: {}", self.node(), warning);
-        }
     }
 
     /**

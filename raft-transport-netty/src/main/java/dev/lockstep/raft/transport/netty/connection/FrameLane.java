@@ -107,7 +107,7 @@ final class FrameLane {
             if (shortages.tryAcquire()) {
                 TransportLog.LOG.error(
                         "No memory to queue {} bytes for {}; they will be sent later: {}. Raise"
-                                + " -XX:MaxDirectMemorySize or -Xmx, or lower the queue limits in NettyOptions",
+                                + " -XX:MaxDirectMemorySize or -Xmx, or lower transport.max-queued-*-bytes",
                         capacity,
                         PeerConnection.remote(channel),
                         e.getMessage());

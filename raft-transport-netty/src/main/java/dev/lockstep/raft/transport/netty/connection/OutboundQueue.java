@@ -164,8 +164,8 @@ final class OutboundQueue {
         if (size - FrameEncoder.HEADER_BYTES > maxFrameBytes) {
             if (oversize.tryAcquire()) {
                 TransportLog.LOG.error(
-                        "Cannot send a message of {} bytes, above maxFrameBytes {}, "
-                                + "on {}. Raise maxFrameBytes on all hosts",
+                        "Cannot send a message of {} bytes, above transport.max-frame-bytes {}, "
+                                + "on {}. Raise transport.max-frame-bytes on all hosts",
                         size,
                         maxFrameBytes,
                         channel);

@@ -140,7 +140,7 @@ abstract class PeerConnection extends FrameReader {
                 corrupt(ctx, e);
                 return;
             } catch (IOException | IllegalArgumentException e) {
-                malformed(ctx, String.valueOf(e.getMessage()));
+                malformed(ctx, LogText.reason(e));
                 return;
             }
             if (!handle(ctx, item)) {
@@ -255,7 +255,7 @@ abstract class PeerConnection extends FrameReader {
                     host.self.node(),
                     peer() == null ? "a host" : peer(),
                     remote(ctx.channel()),
-                    cause.getMessage());
+                    LogText.reason(cause));
         }
         disconnect(ctx);
     }
@@ -304,7 +304,7 @@ abstract class PeerConnection extends FrameReader {
         }
         NodeId other = peer();
         if (isHandshakeFinished() || (other == null && cause instanceof NotSslRecordException)) {
-            malformed(ctx, String.valueOf(cause.getMessage()));
+            malformed(ctx, LogText.reason(cause));
             return;
         }
         String where = remote(ctx.channel());

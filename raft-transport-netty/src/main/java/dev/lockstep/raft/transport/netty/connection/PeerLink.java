@@ -161,7 +161,7 @@ final class PeerLink implements OutboundConnection.Listener {
         try {
             lookups.execute(host.guarded(() -> lookUp(search)));
         } catch (RejectedExecutionException e) {
-            onLookupFailed("no thread is available for the address lookup: " + e.getMessage());
+            onLookupFailed("no thread is available for the address lookup: " + LogText.reason(e));
             return;
         }
         lookupRunning = true;
@@ -219,7 +219,7 @@ final class PeerLink implements OutboundConnection.Listener {
                 };
             }
         } catch (Throwable e) { // a failure in the application's resolver must not stop the retries
-            return () -> onLookupFailed(String.valueOf(e.getMessage()));
+            return () -> onLookupFailed(LogText.reason(e));
         }
     }
 
@@ -261,7 +261,7 @@ final class PeerLink implements OutboundConnection.Listener {
         dialled = address;
         dialledAt = where;
         reachedSelf = false;
-        host.warnIfUnreachableFrom(where);
+        host.loopback.dials(peer, where);
         OutboundConnection connection = new OutboundConnection(host, peer, this);
         ChannelFuture connecting =
                 bootstrap
@@ -430,7 +430,7 @@ final class PeerLink implements OutboundConnection.Listener {
             closedPortReports++;
             host.receiver.notListening(peer);
         }
-        failed(String.valueOf(cause.getMessage()));
+        failed(LogText.reason(cause));
     }
 
     private void failed(String reason) {
@@ -469,6 +469,7 @@ final class PeerLink implements OutboundConnection.Listener {
 
     void close() {
         ended = true;
+        host.loopback.forget(peer);
         if (redial != null) {
             redial.cancel(false);
         }

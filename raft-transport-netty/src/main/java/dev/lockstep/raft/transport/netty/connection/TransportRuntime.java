@@ -1,5 +1,7 @@
 package dev.lockstep.raft.transport.netty.connection;
 
+import dev.lockstep.raft.model.HostFinding;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.spi.Envelope;
@@ -30,6 +32,7 @@ import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
@@ -87,7 +90,7 @@ public final class TransportRuntime {
                     identity.node()
                             + " has no address to listen on: the peer resolver returned none"
                             + ExplainingResolver.explainAbsence(peers.resolver(), identity.node())
-                            + ". Register its address, or set bindAddress.");
+                            + ". Register its address, or set transport.bind-address.");
         }
         if (self != null && !self.node().equals(identity.node())) {
             throw new IllegalArgumentException(
@@ -138,7 +141,7 @@ public final class TransportRuntime {
                     "{}: cannot resolve its own advertised address yet; retrying at "
                             + "each dial: {}",
                     self,
-                    e.getMessage());
+                    LogText.reason(e));
             return null;
         }
     }
@@ -152,7 +155,7 @@ public final class TransportRuntime {
         } else if (where != null && where.isUnresolved()) {
             throw new IOException(
                     host.self.node()
-                            + " can't listen on bindAddress '"
+                            + " can't listen on transport.bind-address '"
                             + where.getHostString()
                             + "': DNS has not resolved that name. Correct it, or use an IP address.");
         }
@@ -183,7 +186,7 @@ public final class TransportRuntime {
                             + " can't listen on "
                             + where
                             + ": "
-                            + bound.cause().getMessage()
+                            + LogText.reason(bound.cause())
                             + ". Check that the port is free and that the address belongs to "
                             + "this machine.",
                     bound.cause());
@@ -200,7 +203,7 @@ public final class TransportRuntime {
         host.loop.execute(
                 () -> {
                     if (!host.closed) {
-                        host.bound = address;
+                        host.loopback.listensOn(address);
                         links.dialAll();
                         if (host.tls != null) {
                             scheduleReloads(host.tls);
@@ -262,6 +265,11 @@ public final class TransportRuntime {
     public @Nullable InetAddress connectedAddress(NodeId peer) {
         PeerLink link = links.to(peer);
         return link == null ? null : link.connectedAddress();
+    }
+
+    /** Thread-safe. */
+    public List<HostFinding> findings() {
+        return host.loopback.findings(host::hasInboundConnection);
     }
 
     public void close() {

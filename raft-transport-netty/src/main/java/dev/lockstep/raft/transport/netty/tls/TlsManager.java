@@ -1,6 +1,7 @@
 package dev.lockstep.raft.transport.netty.tls;
 
 import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
@@ -84,7 +85,7 @@ public final class TlsManager {
                     "{}: TLS reload failed; keeping the current certificate, valid until {}: {}",
                     self.node(),
                     expiry(),
-                    e.getMessage());
+                    LogText.reason(e));
         } finally {
             warnOfExpiry();
             reloadLock.unlock();
@@ -233,7 +234,7 @@ public final class TlsManager {
             }
             reason = "its certificate names " + AlternativeNames.of(shown);
         } catch (SSLPeerUnverifiedException | CertificateException e) {
-            reason = String.valueOf(e.getMessage());
+            reason = LogText.reason(e);
         }
         return fault(
                 where
@@ -263,7 +264,7 @@ public final class TlsManager {
         }
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof PeerTrustManager.UntrustedCertificateException) {
-                return fault(self + " refused " + peer + ": " + cause.getMessage() + ".");
+                return fault(self + " refused " + peer + ": " + LogText.reason(cause) + ".");
             }
         }
         return fault(
@@ -277,7 +278,7 @@ public final class TlsManager {
                                 + " and "
                                 + peer
                                 + " failed: "
-                                + failure.getMessage()
+                                + LogText.reason(failure)
                                 + ". If an alert was received, check the certificate, protocols"
                                 + " and ciphers of "
                                 + self
