@@ -43,7 +43,7 @@ public final class ClusterChecks {
                 .keySet()
                 .forEach(node -> out.add(node, ok("nodes", "the admin endpoint responds")));
         String start =
-                "Start the node, or make its admin endpoint reachable from the other nodes. 'lockstep status' shows the effect on the quorum.";
+                "Start the node if it is down; otherwise make its admin endpoint reachable from the other nodes. 'lockstep status' shows the effect on the quorum.";
         cluster.missing()
                 .forEach(
                         (node, reason) -> {
@@ -64,7 +64,7 @@ public final class ClusterChecks {
                             "ready",
                             (unavailable == 1 ? "1 group has" : unavailable + " groups have")
                                     + " no leader with a quorum",
-                            "Start or repair a majority of the voters, including a full replica with the latest writes."));
+                            "A majority of the voters must run and reach each other, including a full replica with the latest writes. Follow the other findings, and start any voter that is down."));
         }
     }
 

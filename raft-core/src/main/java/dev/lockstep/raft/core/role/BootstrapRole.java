@@ -524,7 +524,7 @@ public final class BootstrapRole extends RoleState {
                         + missing
                         + " to open the group. The first start needs all of them; later starts "
                         + "need a majority. Until then the group is not created and nothing is "
-                        + "acknowledged. Start those hosts and open the group there under the "
+                        + "acknowledged. Those hosts must run, reach this one, and open the group under the "
                         + "same name, with the same initial voters.");
     }
 
