@@ -168,10 +168,10 @@ public final class TlsManager {
 
     private void warnOfExpiry() {
         Instant now = Instant.now();
-        // A short-lived certificate is late only in the last quarter of its lifetime.
-        Duration quarter = Duration.between(current.material().notBefore(), expiry()).dividedBy(4);
+        // As for the host's finding, automatic renewal is late only after 96% of the lifetime.
+        Duration notice = Duration.between(current.material().notBefore(), expiry()).dividedBy(25);
         if (expiry().isBefore(now.plus(EXPIRY_WARNING_PERIOD))
-                && expiry().isBefore(now.plus(quarter))
+                && expiry().isBefore(now.plus(notice))
                 && warned.isBefore(now.minus(WARNING_INTERVAL))) {
             warned = now;
             LOG.warn(
