@@ -20,6 +20,20 @@
       {{- fail (cat "Nodes with and without TLS refuse each other." (include "lockstep.stopFirst" $)) }}
     {{- end }}
   {{- end }}
+  {{- if and $installed.nodes (not $installed.restoring) }}
+    {{- range splitList "," $installed.nodes }}
+      {{- if not (or (has . $nodes) (has . (default list $v.removedMembers))) }}
+        {{- fail (printf (cat "The volumes belong to the nodes %s, but these values omit %s. Set replicas and"
+              "witness.enabled as before. If you have deleted the volumes, delete the ConfigMap %s-identity too.")
+              $installed.nodes . $.Release.Name) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+  {{- $directory := coalesce $env.LOCKSTEP_DATA $env.LOCKSTEP_STORAGE_DIRECTORY "/data/raft" | clean }}
+  {{- if ne $directory "/data/raft" }}
+    {{- fail (printf (cat "The nodes keep their data in %s, and would start empty in the chart's /data/raft."
+          "Take a backup, and restore it with the chart.") $directory) }}
+  {{- end }}
 {{- end }}
 {{- end }}
 

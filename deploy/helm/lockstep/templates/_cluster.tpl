@@ -11,11 +11,15 @@
 {{- end }}
 {{- end }}
 
-{{/* The variables of the installed StatefulSet, as JSON. Empty without one, and under `helm template`. */}}
+{{/* The variables of the installed StatefulSet, or else of its orphaned pod, as JSON. Empty under `helm template`. */}}
 {{- define "lockstep.installedEnv" -}}
 {{- $env := dict }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
   {{- range (first .spec.template.spec.containers).env }}{{ $_ := set $env .name .value }}{{ end }}
+{{- else }}
+  {{- with lookup "v1" "Pod" .Release.Namespace (print .Release.Name "-0") }}{{ if not .metadata.ownerReferences }}
+    {{- range (first .spec.containers).env }}{{ $_ := set $env .name .value }}{{ end }}
+  {{- end }}{{ end }}
 {{- end }}
 {{- toJson $env }}
 {{- end }}

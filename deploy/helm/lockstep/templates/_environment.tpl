@@ -29,7 +29,7 @@
 - name: LOCKSTEP_ADMIN_LISTEN
   value: 0.0.0.0:{{ $v.admin.port }}
 {{- end }}
-{{- /* Only the KV server ignores an empty variable. Another service would not start. */}}
+{{- /* A service that embeds a release before 0.5 would not start with an empty zone. */}}
 {{- if and (ne $v.zoneSpread "none") (eq $v.application "kv") }}
 - name: LOCKSTEP_ZONE # empty unless Kubernetes copies this label from the pod's machine
   valueFrom:

@@ -7,4 +7,5 @@ metadata:
 data:
   cluster: {{ include "lockstep.cluster" . | quote }}
   founders: {{ include "lockstep.founders" . }}
+  nodes: {{ include "lockstep.nodes" . }}
   restoring: {{ ternary "true" "" .Values.restore.enabled | quote }}
