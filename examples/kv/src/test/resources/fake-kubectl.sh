@@ -9,7 +9,12 @@
 #   isolated-NAME if present, the pod reaches no other
 #   old-image     if present, the pods have no lockstep command
 #   flapping      if present, kv-0 has become ready again at each request
+#   namespace     if present, the namespace that every call must name
 #   log           receives the checks and evictions
+if [ -e namespace ]; then
+    [ "$1" = "--namespace=$(cat namespace)" ] || { echo "unexpected $*" >>log && exit 1; }
+    shift
+fi
 if [ "$1 $6" = "exec lockstep" ]; then
     [ ! -e old-image ] || { echo 'exec: "lockstep": executable file not found in $PATH' >&2 && exit 1; }
     echo built-in >"$2.jar"

@@ -128,8 +128,12 @@ public final class ConfigLoader {
                 continue;
             }
             Setting setting = new Setting(name, variable.getValue(), "environment");
-            if (KeyName.parse(name) != null) {
-                layer.add(setting);
+            KeyName key = KeyName.parse(name);
+            if (key != null) {
+                // Kubernetes passes an empty value for a zone label that the pod lacks.
+                if (!key.name().equals("zone") || !variable.getValue().isEmpty()) {
+                    layer.add(setting);
+                }
             } else if (!SERVICE_LINK.matcher(name + "=" + variable.getValue()).lookingAt()) {
                 String nearest =
                         KeyName.nearest(name).replaceAll("[.-]", "_").toUpperCase(Locale.ROOT);

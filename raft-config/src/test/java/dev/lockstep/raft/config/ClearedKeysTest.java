@@ -27,8 +27,19 @@ class ClearedKeysTest {
     @Test
     void emptyVariableClearsNothing() {
         ConfigLoader loader =
-                minimal().map(Map.of("zone", "a")).environment(Map.of("LOCKSTEP_ZONE", ""));
-        assertThatThrownBy(loader::load).hasMessageContaining("LOCKSTEP_ZONE");
+                minimal()
+                        .map(Map.of("election-timeout", "2s"))
+                        .environment(Map.of("LOCKSTEP_ELECTION_TIMEOUT", ""));
+        assertThatThrownBy(loader::load).hasMessageContaining("LOCKSTEP_ELECTION_TIMEOUT");
+    }
+
+    @Test
+    void emptyZoneVariableIsIgnored() {
+        Map<String, String> empty = Map.of("LOCKSTEP_ZONE", "");
+        assertThat(minimal().environment(empty).load().settings().has("zone")).isFalse();
+        ConfigLoader loader =
+                minimal().environment(Map.of("LOCKSTEP_ZONE", "a")).environment(empty);
+        assertThat(loader.load().settings().byKey().get("zone").value()).isEqualTo("a");
     }
 
     @Test

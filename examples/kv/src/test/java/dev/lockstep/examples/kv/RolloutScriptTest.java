@@ -211,6 +211,14 @@ class RolloutScriptTest {
     }
 
     @Test
+    void everyCallNamesTheGivenNamespace() throws Exception {
+        arguments = List.of("--namespace", "prod");
+        write("namespace", "prod");
+        run(0, "All 3 pods");
+        assertThat(log()).doesNotContain("unexpected");
+    }
+
+    @Test
     void refusesARollingUpdate() throws Exception {
         write("set", "prod,RollingUpdate,2,2,new,3,0");
         refuses("Change it to OnDelete");

@@ -63,6 +63,11 @@ class PermissionCheckTest {
         assertThat(PermissionCheck.sharing(root, sets, directory("c@n1/2", 02700))).hasSize(1);
     }
 
+    @Test
+    void searchAccessAloneExposesFilesWithKnownNames() throws IOException {
+        assertThat(warns(directory("data", 0711), false)).isTrue();
+    }
+
     private Path directory(String name, int mode) throws IOException {
         return Files.setAttribute(Files.createDirectories(root.resolve(name)), "unix:mode", mode);
     }
