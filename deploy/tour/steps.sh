@@ -216,6 +216,9 @@ step_grow() {
 step_shrink() {
     start_writer
     [[ $(upgrade --set replicas=3 2>&1) == *"members remove"* ]] || fail "the chart did not refuse to stop two members"
+    lockstep drain kv-3
+    lockstep drain kv-4
+    await_pods condition=Ready=false kv-3 kv-4
     lockstep members remove kv-4 --all-groups
     lockstep members remove kv-3 --all-groups
     upgrade --set 'replicas=3,removedMembers={kv-3,kv-4}'
