@@ -33,6 +33,9 @@ while [ $# -gt 0 ] && [ -z "$jar" ]; do
     shift
 done
 options=$#
+for option; do # after the jar, these would leave the script on another cluster
+    case $option in --release | --release=* | -n | --namespace | --namespace=*) usage ;; esac
+done
 
 container=kv
 interval=${POLL_SECONDS:-5}

@@ -70,7 +70,7 @@ matchLabels:
 {{- end }}
 
 {{- define "lockstep.image" -}}
-{{- with .Values.image }}{{ .repository }}:{{ toJson .tag | trimAll "\"" }}{{ with .digest }}@{{ . }}{{ end }}{{ end }}
+{{- with .Values.image }}{{ .repository }}:{{ .tag }}{{ with .digest }}@{{ . }}{{ end }}{{ end }}
 {{- end }}
 
 {{- define "lockstep.clientPort" -}}

@@ -1,5 +1,5 @@
 application: custom
-image: {repository: "registry.example.org:5000/orders", tag: 20240101, pullPolicy: Always, pullSecrets: [registry]}
+image: {repository: "registry.example.org:5000/orders", tag: "20240101", pullPolicy: Always, pullSecrets: [registry]}
 replicas: 2
 witness: {enabled: true, image: "lockstep-kv:local"}
 zoneSpread: preferred

@@ -69,7 +69,7 @@ public final class ClientSession {
         lastWrite = UNKNOWN;
     }
 
-    /** Returns whether the client has disconnected. Callable from any thread. */
+    /** Returns whether the client has stopped sending. Callable from any thread. */
     boolean waitsEnded() {
         return waitsEnded;
     }
