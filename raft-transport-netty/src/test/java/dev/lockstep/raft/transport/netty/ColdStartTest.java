@@ -49,7 +49,10 @@ class ColdStartTest {
     private static URL[] classPath() throws IOException {
         List<URL> urls = new ArrayList<>();
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
-            urls.add(Path.of(entry).toUri().toURL());
+            // Unloading a second copy of the native library would break epoll for later tests.
+            if (!entry.contains("netty-transport-native-epoll")) {
+                urls.add(Path.of(entry).toUri().toURL());
+            }
         }
         return urls.toArray(URL[]::new);
     }
