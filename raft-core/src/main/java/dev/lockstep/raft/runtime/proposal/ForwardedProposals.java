@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
@@ -20,7 +21,8 @@ final class ForwardedProposals {
 
     private final long timeoutNanos;
 
-    private AwaitedReplies<Attempt> awaited = new AwaitedReplies<>();
+    /** The attempts that await a reply, by ID. */
+    private Map<Long, Attempt> awaited = new LinkedHashMap<>();
 
     /** Retried proposals, by the IDs of their earlier attempts. Null if there are none. */
     private @Nullable Map<Long, Proposal> earlier;
@@ -41,7 +43,8 @@ final class ForwardedProposals {
     private long replyDeadlineNanos = Long.MAX_VALUE;
 
     /** One attempt to forward a proposal. */
-    static final class Attempt extends AwaitedReplies.Request<Attempt> {
+    static final class Attempt {
+        final long id;
         final ReplicaId leader;
         final Proposal proposal;
 
@@ -52,7 +55,7 @@ final class ForwardedProposals {
         long unqueuedNanos = Long.MAX_VALUE;
 
         Attempt(ReplicaId leader, long term, Proposal proposal) {
-            super(proposal.id);
+            this.id = proposal.id;
             this.leader = leader;
             this.term = term;
             this.proposal = proposal;
@@ -76,7 +79,7 @@ final class ForwardedProposals {
 
     void add(ReplicaId leader, Proposal proposal, long nowNanos) {
         Attempt sent = new Attempt(leader, term, proposal);
-        awaited.add(sent);
+        awaited.put(sent.id, sent);
         if (proposal.isRetryable()) {
             int doublings = Math.min(proposal.earlierIds().size(), MAX_DOUBLINGS);
             sent.unqueuedNanos = nowNanos + (timeoutNanos << doublings);
@@ -100,12 +103,15 @@ final class ForwardedProposals {
             return null;
         }
         awaited.remove(id);
+        if (awaited.isEmpty()) {
+            awaited = new LinkedHashMap<>(); // frees the table of a burst
+        }
         return sent.proposal;
     }
 
     /** Stops waiting for the reply to the latest attempt. Returns false if none was awaited. */
     boolean withdraw(Proposal proposal) {
-        return awaited.remove(proposal.id);
+        return awaited.remove(proposal.id) != null;
     }
 
     /** Brings the reply deadline of the latest attempt forward, if a reply is awaited. */
@@ -126,7 +132,7 @@ final class ForwardedProposals {
     }
 
     boolean awaits(long id) {
-        return awaited.get(id) != null;
+        return awaited.containsKey(id);
     }
 
     int size() {
@@ -134,7 +140,7 @@ final class ForwardedProposals {
     }
 
     boolean isEmpty() {
-        return awaited.size() == 0;
+        return awaited.isEmpty();
     }
 
     /** Returns whether an attempt that awaits a reply satisfies the predicate. */
@@ -247,7 +253,7 @@ final class ForwardedProposals {
     }
 
     void clear() {
-        awaited = new AwaitedReplies<>();
+        awaited.clear();
         earlier = null;
         deadlines = null;
         unqueuedNanos = Long.MAX_VALUE;
