@@ -11,6 +11,7 @@ replicas: 3 # without the witness
 cluster: "" # default: as installed, at first the release's name
 founders: [] # default: as installed, at first all nodes
 removedMembers: [] # the nodes that an upgrade may stop, after `lockstep members remove`
+removedSecurity: [] # what an upgrade may turn off: password, tls or service.tlsSecret
 config: {} # further configuration keys, such as election-timeout: 2s
 
 storage:

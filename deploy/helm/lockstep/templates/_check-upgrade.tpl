@@ -35,6 +35,14 @@
           "Take a backup, and restore it with the chart.") $directory) }}
   {{- end }}
 {{- end }}
+{{- /* Helm forgets the earlier values at a new installation, and at an upgrade with --set alone. */}}
+{{- $allowed := concat (include "lockstep.security" . | splitList ",") (default list $v.removedSecurity) }}
+{{- range default "" $installed.security | splitList "," | compact }}
+  {{- if not (has . $allowed) }}
+    {{- fail (printf (cat "These values turn off %s, which protects the installed cluster. Set it as before, or upgrade"
+          "with --reset-then-reuse-values. To turn it off, list it in removedSecurity.") .) }}
+  {{- end }}
+{{- end }}
 {{- end }}
 
 {{/* Explains what the API server would refuse halfway through an upgrade. Takes the context of a StatefulSet. */}}

@@ -85,3 +85,9 @@ matchLabels:
 {{- define "lockstep.passwordSecret" -}}
 {{ if .Values.password.generate }}{{ .Release.Name }}-password{{ else }}{{ .Values.password.existingSecret }}{{ end }}
 {{- end }}
+
+{{/* The values that are set and protect the data, separated by commas. */}}
+{{- define "lockstep.security" -}}
+{{ list (and (include "lockstep.passwordSecret" .) "password") (and (include "lockstep.tlsSecret" .) "tls")
+     (and .Values.service.tlsSecret "service.tlsSecret") | compact | join "," }}
+{{- end }}

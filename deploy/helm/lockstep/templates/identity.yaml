@@ -8,4 +8,5 @@ data:
   cluster: {{ include "lockstep.cluster" . | quote }}
   founders: {{ include "lockstep.founders" . }}
   nodes: {{ include "lockstep.nodes" . }}
+  security: {{ include "lockstep.security" . | quote }}
   restoring: {{ ternary "true" "" .Values.restore.enabled | quote }}
