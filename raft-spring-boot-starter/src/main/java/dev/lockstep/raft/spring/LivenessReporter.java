@@ -11,8 +11,8 @@ import org.springframework.context.ApplicationListener;
 /**
  * Fails the application's liveness probe after a JVM error has stopped the host, because only a
  * restart clears that fault. Starts when the application is ready: before that, Spring Boot would
- * overwrite the state. Polls, because groups come and go, and a host with a full heap may notify
- * nobody.
+ * overwrite the state. Polls, because groups come and go, and a host with a full heap may fail to
+ * call its listeners.
  */
 final class LivenessReporter implements ApplicationListener<ApplicationReadyEvent>, AutoCloseable {
     /** The shortest period of a Kubernetes probe. */
