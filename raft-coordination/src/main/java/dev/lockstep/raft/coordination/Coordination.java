@@ -204,6 +204,15 @@ public final class Coordination implements AutoCloseable {
     }
 
     /**
+     * Returns a lock that is exempt from the {@link Builder#maxHoldTime}, as a leadership is.
+     *
+     * @since 0.6
+     */
+    public FencedLock lockWithoutHoldLimit(String name) {
+        return new QueueLock(Wire.checkName(name), permits, holds);
+    }
+
+    /**
      * Returns a read-write lock. Objects of this client with the same name share their hold counts.
      */
     public FencedReadWriteLock readWriteLock(String name) {
@@ -258,6 +267,19 @@ public final class Coordination implements AutoCloseable {
 
     private Permits limitedPermits() {
         return defaultMaxHoldTime == null ? permits : permits.limitedTo(defaultMaxHoldTime);
+    }
+
+    /**
+     * Returns whether this client has work that goes on without a thread of the application: a
+     * candidate, a campaign that waits or has won, a watch, an observer, a registration or an
+     * unfinished asynchronous call. Held locks and leases do not count. The client's threads are
+     * daemons, so a framework can use this to decide whether to keep the JVM running. Does not
+     * block.
+     *
+     * @since 0.6
+     */
+    public boolean hasStandingWork() {
+        return !connection.isClosed() && connection.standingWork().exists();
     }
 
     /**

@@ -55,13 +55,14 @@ final class Permits {
 
     Handle start(PermitRequest request, @Nullable Duration timeout) {
         Acquisition acquisition = acquisitions.start(request, timeout, maxHoldTime);
+        boolean campaign = request.queue().startsWith(PermitRequest.ELECTION);
+        if (campaign) {
+            connection.standingWork().until(acquisition.ended());
+        }
         // A candidate may wait for as long as its process runs.
         CallTracer.Span span =
-                request.queue().startsWith(PermitRequest.ELECTION)
-                        ? CallTracer.Span.NONE
-                        : connection.startSpan("acquire", request.name());
+                campaign ? CallTracer.Span.NONE : connection.startSpan("acquire", request.name());
         metrics.measure(acquisition);
-
         return new Handle(acquisition, span);
     }
 

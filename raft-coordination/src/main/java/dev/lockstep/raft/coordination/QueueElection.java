@@ -47,6 +47,7 @@ final class QueueElection implements LeaderElection {
                         new PermitRequest(queue, 1, 1, candidate),
                         Objects.requireNonNull(elected, "elected"));
         connection.checkOpen();
+        connection.standingWork().until(standing.closed);
         standing.enqueue();
         return standing;
     }
@@ -78,9 +79,10 @@ final class QueueElection implements LeaderElection {
     public Observation observe(Consumer<Optional<Leader>> observer) {
         Reporter reporter = new Reporter(Objects.requireNonNull(observer, "observer"));
         connection.checkOpen();
+        connection.standingWork().until(reporter.closed);
         reporter.feed.start();
         return () -> {
-            reporter.closed = true;
+            reporter.closed.complete(null);
             reporter.feed.close();
         };
     }
@@ -92,8 +94,8 @@ final class QueueElection implements LeaderElection {
         private final CallbackSource source =
                 CallbackSource.listener("an observer of election " + name);
         private final AtomicBoolean scheduled = new AtomicBoolean();
+        private final CompletableFuture<Void> closed = new CompletableFuture<>();
         private volatile Payload latest = Payload.EMPTY;
-        private volatile boolean closed;
         private Payload reported = Payload.EMPTY;
 
         Reporter(Consumer<Optional<Leader>> observer) {
@@ -118,7 +120,7 @@ final class QueueElection implements LeaderElection {
             scheduled.set(false);
             Payload status = latest;
             try {
-                if (!closed && !status.equals(reported)) {
+                if (!closed.isDone() && !status.equals(reported)) {
                     reported = status;
                     observer.accept(decode(status));
                 }
@@ -131,8 +133,8 @@ final class QueueElection implements LeaderElection {
     private final class StandingCandidate implements Candidate {
         private final PermitRequest request;
         private final Consumer<Permit> elected;
+        private final CompletableFuture<Void> closed = new CompletableFuture<>();
         private Permits.@Nullable Handle current;
-        private boolean closed;
 
         StandingCandidate(PermitRequest request, Consumer<Permit> elected) {
             this.request = request;
@@ -140,7 +142,7 @@ final class QueueElection implements LeaderElection {
         }
 
         synchronized void enqueue() {
-            if (!closed && !connection.isClosed()) {
+            if (!closed.isDone() && !connection.isClosed()) {
                 Permits.Handle handle = permits.start(request, null);
                 current = handle;
                 CallbackSource source = CallbackSource.leadership(name, handle::isHeld);
@@ -183,7 +185,7 @@ final class QueueElection implements LeaderElection {
 
         @Override
         public synchronized void close() {
-            closed = true;
+            closed.complete(null);
             if (current != null) {
                 current.abandon();
             }

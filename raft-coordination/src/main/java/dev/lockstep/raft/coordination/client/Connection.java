@@ -71,6 +71,7 @@ public final class Connection {
     private final Set<Runnable> closers = new LinkedHashSet<>();
     private final Set<Feed> feeds = ConcurrentHashMap.newKeySet();
     private final BlockedCalls blockedCalls = new BlockedCalls(this);
+    private final StandingWork standingWork = new StandingWork();
     private volatile boolean closed;
 
     /** Creates a connection that runs on daemon threads, unless workers are given. */
@@ -130,6 +131,10 @@ public final class Connection {
 
     public BlockedCalls blockedCalls() {
         return blockedCalls;
+    }
+
+    public StandingWork standingWork() {
+        return standingWork;
     }
 
     public boolean isClosed() {
@@ -341,7 +346,8 @@ public final class Connection {
     /** Also runs {@code abandoned} if the application cancels or completes the copy itself. */
     public <T> CompletableFuture<T> expose(CompletableFuture<T> future, Runnable abandoned) {
         Executor context = tracer.captureContext();
-        Executor delivery = task -> callbacks.execute(() -> context.execute(task));
+        standingWork.begin();
+        Executor delivery = task -> callbacks.execute(() -> deliver(context, task));
         CompletableFuture<T> copy = new CallbackFuture<>(callbacks, null);
         when(
                 future,
@@ -356,11 +362,22 @@ public final class Connection {
         always(
                 copy,
                 () -> {
+                    standingWork.end();
                     if (!future.isDone() || copy.isCancelled()) {
                         abandoned.run();
                     }
                 });
         return copy;
+    }
+
+    /** Stages count as standing work while they run, because they may start more. */
+    private void deliver(Executor context, Runnable completion) {
+        standingWork.begin();
+        try {
+            context.execute(completion);
+        } finally {
+            standingWork.end();
+        }
     }
 
     /** Returns the application's copy of a loss or closure, whose stages delay no other copy. */

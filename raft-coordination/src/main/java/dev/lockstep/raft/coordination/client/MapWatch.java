@@ -82,6 +82,7 @@ public abstract class MapWatch implements Subscription, Feed {
 
     final Subscription start() {
         connection.feeds().add(this);
+        connection.standingWork().until(ended);
         Runnable deregister = connection.onClose(() -> stop(Connection.closedError()));
         Connection.always(ended, deregister);
         step(this::request);

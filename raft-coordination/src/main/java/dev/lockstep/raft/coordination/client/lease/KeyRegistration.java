@@ -86,6 +86,7 @@ public final class KeyRegistration implements Registration {
         }
         KeyRegistration registration = new KeyRegistration(connection, keeper, map, put, lease);
         registration.checkOnLoss(lease);
+        connection.standingWork().until(registration.closing);
         registration.feed.start();
         return registration;
     }
