@@ -11,9 +11,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Properties;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * Combines configuration sources. Each is read when it is added, and overrides earlier ones key by
  * key. Keys ignore letter case and the separators {@code . - _}, and may start with {@code
  * lockstep.}. An empty string or collection clears a key that an earlier source has set, unless it
- * comes from the environment.
+ * comes from the environment. A system property or an {@linkplain #arguments argument} cannot clear
+ * a key that turns on authentication or TLS.
  *
  * <p>Adding a source throws {@link IllegalArgumentException} if it has an unknown key, or two
  * different values for one key. Not thread-safe.
@@ -43,6 +47,8 @@ public final class ConfigLoader {
     private final Map<KeyName, Setting> settings = new LinkedHashMap<>();
 
     private final Map<KeyName, Setting> cleared = new LinkedHashMap<>();
+
+    private final EmptiedGuards guards = new EmptiedGuards();
 
     ConfigLoader() {}
 
@@ -86,7 +92,14 @@ public final class ConfigLoader {
                         flatten(key.substring(prefix.length()), value, "properties", layer);
                     }
                 });
-        return add(layer);
+        // The properties may be a copy of the system's, or have those as their defaults.
+        Set<String> system =
+                System.getProperties().stringPropertyNames().stream()
+                        .filter(key -> hasPrefix(key, prefix))
+                        .filter(key -> Objects.equals(all.get(key), System.getProperty(key)))
+                        .map(key -> key.substring(prefix.length()))
+                        .collect(Collectors.toSet());
+        return add(layer, true, setting -> !system.contains(setting.key()));
     }
 
     /** Adds a map of strings, numbers, booleans, durations, paths, collections or nested maps. */
@@ -100,9 +113,19 @@ public final class ConfigLoader {
      * @param source the map's name in error messages
      */
     public ConfigLoader map(Map<String, ?> values, String source) {
-        List<Setting> layer = new ArrayList<>();
-        values.forEach((key, value) -> flatten(key, value, source, layer));
-        return add(layer);
+        return add(flatten(values, source));
+    }
+
+    /**
+     * Adds values that a launch script may have left empty by accident, such as command-line
+     * arguments. Unlike {@link #map(Map, String)}, they cannot turn authentication or TLS off by
+     * being empty: loading fails instead.
+     *
+     * @param source the values' origin in error messages
+     * @since 0.6
+     */
+    public ConfigLoader arguments(Map<String, ?> values, String source) {
+        return add(flatten(values, source), true, setting -> false);
     }
 
     /** Adds this process's environment, as {@link #environment(Map)} does. */
@@ -141,7 +164,7 @@ public final class ConfigLoader {
             }
         }
         // A variable is often empty by accident.
-        return add(layer, false);
+        return add(layer, false, setting -> false);
     }
 
     /**
@@ -160,7 +183,9 @@ public final class ConfigLoader {
                                     : groups.computeIfAbsent(key.group(), group -> new TreeMap<>());
                     scope.put(key.name(), setting);
                 });
-        ClearedKeys clearing = clearedFrom(host);
+        Map<String, Setting> clearedKeys = clearedByKey();
+        guards.checkHost(host, clearedKeys);
+        ClearedKeys clearing = new ClearedKeys(host, clearedKeys);
         clearing.removeDependents();
         clearing.requireGuards();
         return new HostConfig(new Settings(host), groups);
@@ -174,21 +199,22 @@ public final class ConfigLoader {
     public RaftClient.Builder loadClient() {
         Map<String, Setting> byKey = new TreeMap<>();
         settings.forEach((key, setting) -> byKey.put(key.name(), setting));
-        clearedFrom(byKey).removeDependents();
+        guards.checkClient(byKey);
+        new ClearedKeys(byKey, clearedByKey()).removeDependents();
         return ClientConfig.client(new Settings(byKey));
     }
 
-    private ClearedKeys clearedFrom(Map<String, Setting> remaining) {
+    private Map<String, Setting> clearedByKey() {
         Map<String, Setting> byKey = new TreeMap<>();
         cleared.forEach((key, setting) -> byKey.put(key.name(), setting));
-        return new ClearedKeys(remaining, byKey);
+        return byKey;
     }
 
     private ConfigLoader add(List<Setting> layer) {
-        return add(layer, true);
+        return add(layer, true, setting -> true);
     }
 
-    private ConfigLoader add(List<Setting> layer, boolean mayClear) {
+    private ConfigLoader add(List<Setting> layer, boolean mayClear, Predicate<Setting> deliberate) {
         Map<KeyName, Setting> added = new LinkedHashMap<>();
         for (Setting setting : layer) {
             Setting other = added.put(resolve(setting), setting);
@@ -206,6 +232,7 @@ public final class ConfigLoader {
                                     && !REQUIRED.contains(key.name())
                                     && "".equals(setting.value());
                     (clears ? cleared : settings).put(key, setting);
+                    guards.record(key.name(), setting, deliberate.test(setting));
                 });
         return this;
     }
@@ -227,6 +254,12 @@ public final class ConfigLoader {
             }
         }
         return key;
+    }
+
+    private static List<Setting> flatten(Map<String, ?> values, String source) {
+        List<Setting> layer = new ArrayList<>();
+        values.forEach((key, value) -> flatten(key, value, source, layer));
+        return layer;
     }
 
     private static void flatten(

@@ -49,7 +49,7 @@ record TransportConfig(NettyOptions options, @Nullable TlsOptions tls) {
         return new TransportConfig(options, settings.apply(Keys.TLS, credentials(settings)));
     }
 
-    /** The environment cannot clear a key, so it turns TLS off by emptying every file's name. */
+    /** Blank names of all files mean no TLS. {@link EmptiedGuards} has ruled out an accident. */
     private static boolean filesAreCleared(Settings settings) {
         List<String> files =
                 Stream.of("tls.certificate", "tls.key", "tls.trusted", KEY_STORE, TRUST_STORE)

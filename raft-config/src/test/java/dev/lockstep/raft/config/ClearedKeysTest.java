@@ -4,9 +4,17 @@ import static dev.lockstep.raft.config.ConfigLoaderTest.minimal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ClearedKeysTest {
     @Test
@@ -22,6 +30,85 @@ class ClearedKeysTest {
                 assertThat(loader.load().settings().has(key)).as(key).isFalse();
             }
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "tls.key-store,transport.plaintext,false",
+        "transport.listed-peers-only,transport.plaintext,false",
+        "client-server.token,client-server.listen,127.0.0.1:0",
+        "client-server.tls.key-store,client-server.listen,127.0.0.1:0",
+        "admin.token,admin.listen,127.0.0.1:0",
+        "admin.token-file,admin.listen,127.0.0.1:0",
+        "admin.tls.key-store,admin.listen,127.0.0.1:0",
+        "client.token,client.seeds,127.0.0.1:9",
+        "client.token-file,client.seeds,127.0.0.1:9",
+        "client.tls.trusted,client.seeds,127.0.0.1:9"
+    })
+    void onlyAFileClearsAGuard(String key, String other, String value, @TempDir Path directory)
+            throws IOException {
+        Path file = Files.writeString(directory.resolve("clears"), key + "=\n");
+        Consumer<ConfigLoader> load =
+                key.startsWith("client.") ? ConfigLoader::loadClient : ConfigLoader::load;
+        List<Consumer<ConfigLoader>> accidents =
+                List.of(
+                        loader -> loader.arguments(Map.of(key, ""), "arguments"),
+                        loader -> loader.arguments(Map.of(key, " "), "arguments"),
+                        loader -> loader.environment(Map.of("LOCKSTEP_" + key, "")),
+                        loader -> loader.map(Map.of(key, new StringBuilder())),
+                        loader -> addEmptySystemProperty(loader, key));
+        for (Consumer<ConfigLoader> accident : accidents) {
+            ConfigLoader loader = minimal().map(Map.of(key, "true", other, value));
+            accident.andThen(accident).accept(loader);
+            assertThatThrownBy(() -> load.accept(loader))
+                    .hasMessageContainingAll(key, "would turn off a configured guard");
+            load.accept(loader.file(file));
+            load.accept(loader.arguments(Map.of(key, ""), "nothing left to clear"));
+        }
+    }
+
+    private static void addEmptySystemProperty(ConfigLoader loader, String key) {
+        System.setProperty("cleared-keys." + key, "");
+        try {
+            loader.properties(new Properties(System.getProperties()), "cleared-keys.");
+        } finally {
+            System.clearProperty("cleared-keys." + key);
+        }
+    }
+
+    @Test
+    void argumentsMayReplaceAGuardOrAskForPlaintext() {
+        ConfigLoader loader =
+                minimal()
+                        .map(Map.of("tls.key-store", "a", "zone", "a"))
+                        .arguments(
+                                Map.of(
+                                        "tls.key-store",
+                                        "",
+                                        "tls.certificate",
+                                        "b",
+                                        "tls.trusted",
+                                        "c",
+                                        "zone",
+                                        ""),
+                                "arguments");
+        assertThat(loader.load().tls()).isPresent();
+        assertThat(loader.load().settings().has("zone")).isFalse();
+        loader.arguments(Map.of("tls.certificate", "", "tls.trusted", ""), "arguments");
+        assertThatThrownBy(loader::load).hasMessageContaining("transport.plaintext=true");
+        loader.arguments(Map.of("transport.plaintext", true), "arguments");
+        assertThat(loader.load().tls()).isEmpty();
+    }
+
+    @Test
+    void emptiedAdminTokenFailsOnlyWhenCodeBuildsTheEndpoint() {
+        HostConfig config =
+                minimal()
+                        .map(Map.of("admin.token", "x"))
+                        .arguments(Map.of("admin.token", ""), "arguments")
+                        .load();
+        assertThatThrownBy(() -> AdminConfig.builder(config))
+                .hasMessageContainingAll("'admin.token' (arguments)", "empty");
     }
 
     @Test

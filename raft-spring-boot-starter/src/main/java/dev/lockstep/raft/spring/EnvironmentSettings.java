@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -80,14 +81,18 @@ final class EnvironmentSettings {
         for (PropertyLayer layer : layers) {
             String text = valueIn(layer, key).orElse(null);
             if (text != null) {
-                cleared =
-                        set
-                                && text.isEmpty()
-                                && !(layer.source() instanceof SystemEnvironmentPropertySource);
+                cleared = set && text.isEmpty() && mayClear(layer, key);
                 set = true;
             }
         }
         return cleared;
+    }
+
+    /** Without its addresses an instance runs alone, so an unset variable must not clear them. */
+    private static boolean mayClear(PropertyLayer layer, String key) {
+        return Set.of("peers", "clientseeds").contains(fold(key))
+                ? !layer.isFromLauncher()
+                : !(layer.source() instanceof SystemEnvironmentPropertySource);
     }
 
     /** Returns the name of the source that gives a key an empty value without clearing it. */
@@ -166,7 +171,11 @@ final class EnvironmentSettings {
             } else {
                 Map<String, Object> layer = new TreeMap<>();
                 values.forEach((key, text) -> layer.put(key, lazy(key, text)));
-                loader.map(layer, source.getName());
+                if (properties.isFromLauncher()) {
+                    loader.arguments(layer, source.getName());
+                } else {
+                    loader.map(layer, source.getName());
+                }
             }
         }
         return loader;
@@ -175,7 +184,7 @@ final class EnvironmentSettings {
     /** An unknown system property is no error, because the testkit uses the same prefix. */
     private void addSystemProperty(ConfigLoader loader, String key, String text) {
         try {
-            loader.map(Map.of(key, lazy(key, text)), "system properties");
+            loader.arguments(Map.of(key, lazy(key, text)), "system properties");
         } catch (IllegalArgumentException e) {
             LOG.warn("Ignoring {}", e.getMessage());
         }
@@ -183,7 +192,7 @@ final class EnvironmentSettings {
 
     /** Only a literal empty value clears a key, not a placeholder that resolves to nothing. */
     private Object lazy(String key, String text) {
-        if (text.isEmpty()) {
+        if (text.isBlank()) {
             return text;
         }
         return new LazyValue(

@@ -8,15 +8,18 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.core.env.CommandLinePropertySource;
 import org.springframework.core.env.CompositePropertySource;
 import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.PropertySource;
+import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.util.ReflectionUtils;
 
@@ -29,6 +32,24 @@ record PropertyLayer(
         PropertySource<?> source, Map<String, String> values, boolean formerlyIgnored) {
     private static final Pattern KEY =
             Pattern.compile("(?i)(lockstep[._\\[].+?)(?:[\\[_](\\d{1,4})[\\]_]?)?");
+
+    /** The sources that a launcher fills. Their names also identify a wrapper around one. */
+    private static final Set<String> LAUNCH_SOURCES =
+            Set.of(
+                    CommandLinePropertySource.COMMAND_LINE_PROPERTY_SOURCE_NAME,
+                    StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME,
+                    StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME,
+                    "spring.application.json",
+                    "servletConfigInitParams",
+                    "servletContextInitParams",
+                    "jndiProperties");
+
+    /** Returns whether an unset shell variable can have left a value of this layer empty. */
+    boolean isFromLauncher() {
+        return source instanceof CommandLinePropertySource<?>
+                || source instanceof SystemEnvironmentPropertySource
+                || LAUNCH_SOURCES.contains(source.getName());
+    }
 
     /** Returns the layers of a source, highest precedence first. */
     static List<PropertyLayer> of(PropertySource<?> source) {

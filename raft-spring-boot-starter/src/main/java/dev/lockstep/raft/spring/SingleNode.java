@@ -81,7 +81,7 @@ final class SingleNode {
                             + "' ("
                             + source
                             + ") is empty, perhaps because a variable is not set. List the addresses."
-                            + " For a single local node, remove the key or override it with [] in a profile");
+                            + " For a single local node, remove the key or override it with [] in a profile's file");
         }
     }
 

@@ -9,6 +9,7 @@ import dev.lockstep.raft.model.PeerAddress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -19,6 +20,7 @@ import org.springframework.boot.env.SystemEnvironmentPropertySourceEnvironmentPo
 import org.springframework.boot.env.YamlPropertySourceLoader;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.PropertySource;
+import org.springframework.core.env.SimpleCommandLinePropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.core.io.ByteArrayResource;
@@ -219,6 +221,63 @@ class EnvironmentSettingsTest {
                 .getPropertySources()
                 .addFirst(new SystemEnvironmentPropertySource("env", Map.of("LOCKSTEP_PEERS", "")));
         assertThatThrownBy(this::load).hasMessageContaining("For a single local node");
+    }
+
+    /** Runs a check with each source that can empty the key by accident. */
+    private void withEachAccident(String key, Runnable check) {
+        String name = "lockstep." + key;
+        for (PropertySource<?> source :
+                List.of(
+                        new SimpleCommandLinePropertySource("--" + name + "="),
+                        new SimpleCommandLinePropertySource("--" + name),
+                        new SimpleCommandLinePropertySource("--" + name + "= "),
+                        new SimpleCommandLinePropertySource(
+                                "renamed", new String[] {"--" + name + "[0]="}),
+                        new MapPropertySource("systemProperties", Map.of(name, "")),
+                        new MapPropertySource("spring.application.json", Map.of(name, List.of())),
+                        new SystemEnvironmentPropertySource("variables", Map.of(name, "")),
+                        new MapPropertySource("profile", Map.of(name, "${UNSET:}")))) {
+            environment.getPropertySources().addFirst(source);
+            check.run();
+            environment.getPropertySources().remove(source.getName());
+        }
+    }
+
+    @Test
+    void onlyAFileClearsAddresses() {
+        withEachAccident(
+                "peers",
+                () -> assertThatThrownBy(this::load).hasMessageContaining("variable is not set"));
+        override("file", "lockstep.client.seeds", "127.0.0.1:9");
+        withEachAccident(
+                "client.seeds",
+                () -> {
+                    assertThat(new PropertyCondition.Member().holds(environment)).isFalse();
+                    assertThatThrownBy(
+                                    () ->
+                                            new ClientConfiguration()
+                                                    .lockstepClient(environment, List.of()))
+                            .hasMessageContaining("variable is not set");
+                });
+    }
+
+    @Test
+    void onlyAFileClearsAGuard() {
+        override("port", "lockstep.client-server.listen", "127.0.0.1:0");
+        for (String key : List.of("client-server.token", "tls.key-store")) {
+            override("file", "lockstep." + key, "${SECRET}");
+            withEachAccident(
+                    key,
+                    () -> assertThatThrownBy(this::load).hasMessageContainingAll(key, "guard"));
+            override("dev", "lockstep." + key, "");
+            assertThat(load().tls()).isEmpty();
+        }
+    }
+
+    @Test
+    void optionalTlsMayBeLeftEmpty() {
+        override("file", "lockstep.tls.key-store", "${UNSET:}");
+        withEachAccident("tls.key-store", () -> assertThat(load().tls()).isEmpty());
     }
 
     @Test

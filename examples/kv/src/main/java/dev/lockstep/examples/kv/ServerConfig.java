@@ -183,7 +183,7 @@ final class ServerConfig implements IDefaultValueProvider {
 
     private void add(HostFlag flag, String value, String source) {
         given.add(flag);
-        loader.map(Map.of(flag.key(), flag.convert(value)), source);
+        loader.arguments(Map.of(flag.key(), flag.convert(value)), source);
     }
 
     /** The loader can suggest only its own keys. */

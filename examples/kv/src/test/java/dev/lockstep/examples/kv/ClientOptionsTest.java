@@ -56,6 +56,10 @@ class ClientOptionsTest {
                 .hasMessageContaining("not set");
         assertThatThrownBy(() -> load(Map.of(), "--redis-tls-key=k"))
                 .hasMessageContaining("together");
+        assertThatThrownBy(() -> load(Map.of(), "--requirepass-file="))
+                .hasMessageContaining("cannot read");
+        assertThatThrownBy(() -> load(Map.of(), "--redis-tls-certificate=", "--redis-tls-key="))
+                .hasMessageContaining("TLS for Redis clients");
     }
 
     @Test

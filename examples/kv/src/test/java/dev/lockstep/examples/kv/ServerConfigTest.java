@@ -118,6 +118,17 @@ class ServerConfigTest {
     }
 
     @Test
+    void emptyFlagsDoNotTurnTlsOff() throws IOException {
+        String file = "tls-certificate=a\ntls-trusted=b";
+        assertThatThrownBy(() -> load(file, Map.of(), "--tls-certificate=", "--tls-trusted="))
+                .hasMessageContainingAll("--tls-certificate", "guard");
+        assertThat(
+                        load(file, Map.of(), "--tls-certificate=", "--tls-trusted=", "--plaintext")
+                                .tls())
+                .isEmpty();
+    }
+
+    @Test
     void warnsThatClientServerKeysAreIgnored() throws IOException {
         Logger logger = (Logger) LoggerFactory.getLogger(ServerConfig.class);
         ListAppender<ILoggingEvent> events = new ListAppender<>();
