@@ -1,7 +1,6 @@
 package dev.lockstep.examples.counter;
 
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
@@ -40,26 +39,27 @@ final class Counter implements StateMachine {
     }
 
     public static void main(String[] args) throws IOException, InterruptedException {
-        String node = args[0];
         try (RaftHost host =
                 RaftHost.builder()
                         .cluster("demo")
-                        .node(node)
+                        .node(args[0])
                         .peers("n1=127.0.0.1:7001", "n2=127.0.0.1:7002", "n3=127.0.0.1:7003")
-                        .storage(FileStorage.in(Path.of("data", node)))
+                        .storage(FileStorage.in(Path.of("data", args[0])))
                         .transport(NettyTransport.plaintext())
                         .start()) {
-            RaftGroup counter = host.open("counter", new Counter());
+            var counter = host.open("counter", new Counter());
             counter.awaitLeader().join(); // the first start needs all three nodes
-            // Completes when the command is durable on a majority and applied.
-            long after = counter.propose(Payload.of(1)).join().asLong();
-            System.out.println(node + " counted to " + after);
-            while (true) {
-                // Linearizable on any node: sees every acknowledged write.
-                long seen = counter.read(Payload.EMPTY).join().asLong();
-                System.out.println(node + " sees " + seen);
+            String after = counter.propose(Payload.of(1)).handle(Counter::describe).join();
+            System.out.println(args[0] + " counted to " + after); // durable on a majority
+            while (true) { // a read is linearizable on any node: it sees every acknowledged write
+                String seen = counter.read(Payload.EMPTY).handle(Counter::describe).join();
+                System.out.println(args[0] + " sees " + seen);
                 Thread.sleep(1000);
             }
         }
+    }
+
+    static String describe(Payload count, Throwable failure) { // calls fail without a majority
+        return failure == null ? "" + count.asLong() : "an unknown count: " + failure.getMessage();
     }
 }

@@ -45,6 +45,18 @@ class CounterTest {
         }
     }
 
+    @RaftClusterTest(nodes = 3, simulated = true)
+    void lostQuorumIsDescribedAndPasses(RaftCluster cluster) {
+        RaftGroup n1 = cluster.open("counter", Counter::new).on("n1");
+        assertThat(n1.propose(Payload.of(1)).handle(Counter::describe).join()).isEqualTo("1");
+        cluster.kill("n2");
+        cluster.kill("n3");
+        assertThat(n1.read(Payload.EMPTY).handle(Counter::describe).join())
+                .startsWith("an unknown count: ");
+        cluster.start("n2");
+        assertThat(n1.read(Payload.EMPTY).handle(Counter::describe).join()).isEqualTo("1");
+    }
+
     @Test
     void exampleStaysWithinItsLineLimit() throws IOException {
         Path source = Path.of("src/main/java/dev/lockstep/examples/counter/Counter.java");
