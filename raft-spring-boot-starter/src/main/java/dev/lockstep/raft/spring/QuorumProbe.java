@@ -3,6 +3,7 @@ package dev.lockstep.raft.spring;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.state.lease.PermitTable;
 import dev.lockstep.raft.coordination.state.structure.Wire;
+import dev.lockstep.raft.metrics.micrometer.MicrometerTracing;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.nio.ByteBuffer;
@@ -25,6 +26,7 @@ final class QuorumProbe {
     private QuorumProbe() {}
 
     static CompletableFuture<?> send(Coordination coordination) {
-        return coordination.group().readStamped(QUERY, ReadLevel.LINEARIZABLE);
+        return MicrometerTracing.untraced(
+                () -> coordination.group().readStamped(QUERY, ReadLevel.LINEARIZABLE));
     }
 }

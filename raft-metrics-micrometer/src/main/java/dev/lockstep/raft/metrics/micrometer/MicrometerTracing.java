@@ -26,6 +26,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class MicrometerTracing implements CallTracer {
     private static final Logger LOG = LoggerFactory.getLogger(MicrometerTracing.class);
+    private static final ThreadLocal<@Nullable Boolean> UNTRACED = new ThreadLocal<>();
 
     private final ObservationRegistry registry;
     private final Supplier<Executor> context;
@@ -73,8 +74,29 @@ public final class MicrometerTracing implements CallTracer {
         return (RaftGroup) wrap((GroupClient) group);
     }
 
+    /**
+     * Runs housekeeping, such as a health check, on the current thread. The Lockstep calls that it
+     * starts there get no span from any tracer of this class.
+     *
+     * @return the result of {@code calls}
+     * @since 0.6
+     */
+    public static <T, E extends Throwable> T untraced(Observation.CheckedCallable<T, E> calls)
+            throws E {
+        Boolean outer = UNTRACED.get();
+        UNTRACED.set(true);
+        try {
+            return calls.call();
+        } finally {
+            UNTRACED.set(outer);
+        }
+    }
+
     @Override
     public Span start(GroupId group, String operation, @Nullable String name) {
+        if (UNTRACED.get() != null) {
+            return Span.NONE;
+        }
         try {
             Observation observation =
                     Observation.createNotStarted("lockstep." + operation, registry)
