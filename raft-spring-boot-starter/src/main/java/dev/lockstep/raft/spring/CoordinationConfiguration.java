@@ -8,9 +8,12 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.Optional;
 import net.javacrumbs.shedlock.core.LockProvider;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.bind.BindResult;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -24,6 +27,8 @@ import org.springframework.integration.support.locks.LockRegistry;
 @Configuration(proxyBeanMethods = false)
 @Conditional(PropertyCondition.CoordinationEnabled.class)
 final class CoordinationConfiguration {
+    private static final Logger LOG = LoggerFactory.getLogger(CoordinationConfiguration.class);
+
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean
@@ -38,14 +43,12 @@ final class CoordinationConfiguration {
                 binder.bind("lockstep.coordination.group", String.class)
                         .orElse(Coordination.DEFAULT_GROUP);
         Coordination.Builder builder = Coordination.builder().group(group);
-        binder.bind("lockstep.coordination.lease-ttl", Duration.class).ifBound(builder::leaseTtl);
+        duration(binder, "lockstep.coordination.lease-ttl").ifBound(builder::leaseTtl);
         binder.bind("lockstep.coordination.client-name", String.class)
                 .map(name -> name.isEmpty() ? null : name)
                 .ifBound(builder::clientName);
-        binder.bind("lockstep.coordination.stale-after", Duration.class)
-                .ifBound(builder::staleAfter);
-        binder.bind("lockstep.coordination.max-hold-time", Duration.class)
-                .ifBound(builder::maxHoldTime);
+        duration(binder, "lockstep.coordination.stale-after").ifBound(builder::staleAfter);
+        duration(binder, "lockstep.coordination.max-hold-time").ifBound(builder::maxHoldTime);
         binder.bind("lockstep.coordination.release-locks-of-ended-threads", Boolean.class)
                 .ifBound(builder::releaseLocksOfEndedThreads);
         tracing.ifUnique(builder::tracer);
@@ -60,6 +63,22 @@ final class CoordinationConfiguration {
         return MemberConfiguration.joins(environment)
                 ? builder.join(host.get())
                 : builder.open(host.get());
+    }
+
+    /** Only warns of a missing unit, because earlier releases accepted the value. */
+    private static BindResult<Duration> duration(Binder binder, String key) {
+        BindResult<Duration> duration = binder.bind(key, Duration.class);
+        String text = binder.bind(key, String.class).orElse("").strip();
+        if (text.matches("[+-]?\\d+")) {
+            LOG.warn(
+                    "{}={} has no unit, so it means {} milliseconds. Add a unit, as in {}s or {}ms",
+                    key,
+                    text,
+                    text,
+                    text,
+                    text);
+        }
+        return duration;
     }
 
     @Bean
@@ -82,7 +101,9 @@ final class CoordinationConfiguration {
                     throw new IllegalArgumentException(
                             "a lock key must be a String, but is " + key);
                 }
-                return coordination.lock(name);
+                return InitiatorLock.isRequested()
+                        ? new InitiatorLock(coordination.lockWithoutHoldLimit(name))
+                        : coordination.lock(name);
             };
         }
     }

@@ -39,6 +39,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
@@ -46,6 +47,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.test.context.runner.ContextConsumer;
 import org.springframework.context.ApplicationContext;
+import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
+import org.springframework.integration.support.locks.LockRegistry;
 
 @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class TracingTest {
@@ -118,6 +121,32 @@ class TracingTest {
                                             tracing.wrap(client.group("coordination")))) {
                         checkCalls(tracing.wrap(tracing.wrap(client.group("echo"))));
                         checkLocks(remote);
+                    }
+                });
+    }
+
+    @Test
+    void healthChecksAndLeaderPollsStartNoTrace() {
+        run(
+                context -> {
+                    GroupClient traced = context.getBean(RaftGroups.class).get("coordination");
+                    try (Coordination client = Coordination.connect(traced)) {
+                        client.atomicLong("n").get();
+                        exporter.reset();
+                        HealthReport.of(Optional.empty(), Optional.of(client));
+                        QuorumProbe.send(client).get();
+                        var initiator =
+                                new LockRegistryLeaderInitiator(
+                                        context.getBean(LockRegistry.class));
+                        initiator.start();
+                        try {
+                            await().until(initiator.getContext()::isLeader);
+                        } finally {
+                            initiator.destroy();
+                        }
+                        assertThat(exporter.getFinishedSpanItems()).isEmpty();
+                        client.atomicLong("n").get();
+                        assertThat(exporter.getFinishedSpanItems()).hasSize(1);
                     }
                 });
     }
