@@ -5,6 +5,7 @@ import java.util.concurrent.Executor;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Import;
@@ -37,8 +38,8 @@ public final class LockstepAutoConfiguration {
     }
 
     @Bean
-    KeepAlive lockstepKeepAlive(ConfigurableEnvironment environment) {
-        return new KeepAlive(environment);
+    KeepAlive lockstepKeepAlive(ConfigurableApplicationContext context) {
+        return new KeepAlive(context.getEnvironment(), new StandingWork(context)::find);
     }
 
     /** An executor that is set to finish its tasks does so only when it is destroyed. */
