@@ -786,6 +786,42 @@
             </properties>
         </profile>
         <profile>
+            <!-- Mutation testing of the classes in -DtargetClasses; see docs/internals/testing.md. -->
+            <id>pit</id>
+            <properties>
+                <targetTests>dev.lockstep.*Test</targetTests>
+                <!-- These take too long to run for every mutation. -->
+                <excludedTestClasses>*.CoreClusterTest,*.CrashPointTest,*.SnapshotCrashTest,*.PreallocationCrashTest</excludedTestClasses>
+            </properties>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.pitest</groupId>
+                        <artifactId>pitest-maven</artifactId>
+                        <version>${pitest.version}</version>
+                        <dependencies>
+                            <dependency>
+                                <groupId>org.pitest</groupId>
+                                <artifactId>pitest-junit5-plugin</artifactId>
+                                <version>${pitest-junit5.version}</version>
+                            </dependency>
+                        </dependencies>
+                        <configuration>
+                            <jvmArgs>
+                                <value>-ea</value>
+                                <value>-Dlogback.configurationFile=${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</value>
+                            </jvmArgs>
+                            <timestampedReports>false</timestampedReports>
+                            <outputFormats>
+                                <param>XML</param>
+                                <param>HTML</param>
+                            </outputFormats>
+                        </configuration>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+        <profile>
             <!-- A test named with -Dtest runs whatever its tag. -->
             <id>named-test</id>
             <activation>
