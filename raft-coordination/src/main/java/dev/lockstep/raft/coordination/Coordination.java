@@ -5,6 +5,7 @@ import dev.lockstep.raft.coordination.client.ConnectionMonitor;
 import dev.lockstep.raft.coordination.client.DirectGroup;
 import dev.lockstep.raft.coordination.client.LatchWaiters;
 import dev.lockstep.raft.coordination.client.bucket.TokenWaiters;
+import dev.lockstep.raft.coordination.client.callback.OverlapPolicy;
 import dev.lockstep.raft.coordination.client.lease.Acquisitions;
 import dev.lockstep.raft.coordination.client.lease.CoordinationMetrics;
 import dev.lockstep.raft.coordination.client.lease.LeaseKeeper;
@@ -45,11 +46,12 @@ import org.slf4j.LoggerFactory;
  * <p>Members call {@link #open}, and other processes {@link #connect}. Structures need no creation
  * or deletion. Names have 1 to 200 characters, and each kind of structure has its own namespace.
  *
- * <p>Futures complete, and listeners run, on a callback thread. A callback may block or wait for a
- * future of this client; the others then continue on another thread. Each watch, observer and
- * candidate gets its callbacks one at a time and in order. Keep-alives and loss notifications have
- * their own threads. No call needs the callback executor of the host or of the remote client, so
- * tasks on that executor may block here.
+ * <p>Futures complete, and listeners run, one at a time on a callback thread. The others continue
+ * on another thread only while a callback waits for a future of this client, does an elected
+ * leader's work or hangs; see {@link Builder#callbackOverlap}. Each watch, observer and candidate
+ * gets its own callbacks one at a time and in order. Keep-alives and loss notifications have their
+ * own threads. No call needs the callback executor of the host or of the remote client, so tasks on
+ * that executor may block here.
  */
 public final class Coordination implements AutoCloseable {
     /** The name of the group, unless {@link Builder#group} sets another. */
@@ -87,12 +89,12 @@ public final class Coordination implements AutoCloseable {
                         DirectGroup.of(group),
                         builder.clock,
                         builder.workers,
-                        builder.tracer != null ? builder.tracer : group.callTracer());
+                        builder.tracer != null ? builder.tracer : group.callTracer(),
+                        builder.overlapPolicy());
         metrics = new CoordinationMetrics(connection, builder.metricsOn(host));
         monitor =
                 new ConnectionMonitor<>(
                         connection,
-                        builder.workers,
                         builder.staleAfter,
                         new ConnectionMonitor.States<>(
                                 ConnectionState.CONNECTED,
@@ -351,7 +353,8 @@ public final class Coordination implements AutoCloseable {
         private Duration leaseTtl = Duration.ofSeconds(10);
         private Duration staleAfter = Duration.ofSeconds(5);
         private @Nullable Duration maxHoldTime;
-        private boolean releaseLocksOfEndedThreads = true;
+        private ThreadHolds.Release releaseLocksOfEndedThreads = ThreadHolds.Release.UNLESS_IN_USE;
+        private @Nullable CallbackOverlap callbackOverlap;
         private @Nullable String clientName;
         private @Nullable RaftMetrics metrics;
         private @Nullable CallTracer tracer;
@@ -388,10 +391,24 @@ public final class Coordination implements AutoCloseable {
         /**
          * Sets whether a lock is released, within one lease TTL, if its thread ends without
          * unlocking. A warning is logged either way. Locks of the thread {@code main} stay held,
-         * and a {@link Permit} belongs to no thread. Default: true.
+         * and a {@link Permit} belongs to no thread. By default a lock is released unless the
+         * thread has called {@link FencedLock#token} or {@link FencedLock#lost}, whose result other
+         * threads may still rely on.
          */
         public Builder releaseLocksOfEndedThreads(boolean release) {
-            releaseLocksOfEndedThreads = release;
+            releaseLocksOfEndedThreads =
+                    release ? ThreadHolds.Release.ALWAYS : ThreadHolds.Release.NEVER;
+            return this;
+        }
+
+        /**
+         * Sets when callbacks may run beside one that has not returned. Default: {@link
+         * CallbackOverlap#WHEN_BLOCKED}, with a warning at the first overlap.
+         *
+         * @since 0.6
+         */
+        public Builder callbackOverlap(CallbackOverlap overlap) {
+            callbackOverlap = Objects.requireNonNull(overlap, "overlap");
             return this;
         }
 
@@ -467,6 +484,17 @@ public final class Coordination implements AutoCloseable {
         public Coordination connect(GroupClient client) {
             return new Coordination(
                     this, Objects.requireNonNull(client, "client"), null, null, null);
+        }
+
+        private OverlapPolicy overlapPolicy() {
+            if (callbackOverlap == null) {
+                return OverlapPolicy.byDefault();
+            }
+            return switch (callbackOverlap) {
+                case NEVER -> OverlapPolicy.never();
+                case WHEN_BLOCKED -> OverlapPolicy.whenBlocked();
+                case WHEN_SLOW -> OverlapPolicy.whenSlow();
+            };
         }
 
         private String nameOn(@Nullable RaftHost host) {

@@ -122,6 +122,9 @@ final class Permits {
         /** Set while an election's callback runs. */
         private volatile @Nullable Work work;
 
+        /** Set once the thread of a lock has asked for its token or its loss. */
+        volatile boolean inUse;
+
         private Handle(Acquisition acquisition, CallTracer.Span span) {
             this.span = span;
             this.acquisition = acquisition;
@@ -148,6 +151,10 @@ final class Permits {
 
         void revoke(String reason) {
             acquisitions.revoke(acquisition, reason);
+        }
+
+        boolean hasHoldLimit() {
+            return maxHoldTime != null;
         }
 
         String lossReason() {

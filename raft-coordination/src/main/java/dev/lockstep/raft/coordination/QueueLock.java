@@ -151,7 +151,7 @@ final class QueueLock implements FencedLock {
             checkNotLost(hold);
             return;
         }
-        holds.remove(holder());
+        holds.remove(holder(), hold);
         checkNotLost(hold);
         Hold other = counterpartHold();
         if (other == null || !other.permit.equals(hold.permit)) {
@@ -168,6 +168,7 @@ final class QueueLock implements FencedLock {
     public long token() {
         Hold hold = hold();
         checkNotLost(hold);
+        hold.handle().inUse = true;
         return hold.permit.token();
     }
 
@@ -192,6 +193,7 @@ final class QueueLock implements FencedLock {
     @Override
     public CompletableFuture<Void> lost() {
         Hold hold = hold();
+        hold.handle().inUse = true;
         return hold.permit
                 .lost()
                 .thenCompose(
@@ -239,11 +241,17 @@ final class QueueLock implements FencedLock {
 
     private Hold hold() {
         Hold hold = holds.get(holder());
-        if (hold == null) {
-            throw new IllegalMonitorStateException(
-                    "the current thread does not hold " + description());
+        if (hold != null) {
+            return hold;
         }
-        return hold;
+        String message = "the current thread does not hold " + description();
+        if (holds.hasDroppedHoldsOf(Thread.currentThread())) {
+            throw new LockLostException(
+                    message
+                            + "; if it locked it, the lock has exceeded its maximum hold time or was"
+                            + " lost earlier, so check the work done under it");
+        }
+        throw new IllegalMonitorStateException(message);
     }
 
     private void checkNotLost(Hold hold) {

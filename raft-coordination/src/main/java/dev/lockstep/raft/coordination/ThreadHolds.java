@@ -3,10 +3,17 @@ package dev.lockstep.raft.coordination;
 import dev.lockstep.raft.coordination.QueueLock.Hold;
 import dev.lockstep.raft.coordination.QueueLock.Holder;
 import dev.lockstep.raft.coordination.client.Connection;
+import dev.lockstep.raft.coordination.client.callback.CallbackThread;
 import dev.lockstep.raft.model.LogText;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
@@ -14,7 +21,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The locks that a client's threads hold. Finds those whose thread has ended. Thread-safe. */
+/**
+ * The locks that a client's threads hold. Finds those whose thread has ended, and drops those that
+ * were left to expire. Thread-safe.
+ */
 final class ThreadHolds {
     private static final Logger LOG = LoggerFactory.getLogger(ThreadHolds.class);
 
@@ -22,17 +32,29 @@ final class ThreadHolds {
     private static final Pattern MAIN_THREAD =
             Pattern.compile("main|restartedMain|.+\\.main\\(\\)");
 
+    /** A thread may still be working under its latest expired locks, and lock them again. */
+    private static final int EXPIRED_HOLDS_PER_THREAD = 8;
+
+    /** Says which locks of an ended thread, other than {@code main}, are released. */
+    enum Release {
+        ALWAYS,
+        UNLESS_IN_USE,
+        NEVER
+    }
+
+    private final Set<Thread> withDroppedHolds =
+            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
     private final Map<Holder, Hold> holds = new ConcurrentHashMap<>();
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private final Connection connection;
     private final long scanNanos;
-    private final boolean releases;
+    private final Release release;
 
     /** Scans once per TTL, so an ended thread blocks others as long as a crashed process does. */
-    ThreadHolds(Connection connection, Duration leaseTtl, boolean releases) {
+    ThreadHolds(Connection connection, Duration leaseTtl, Release release) {
         this.connection = connection;
         this.scanNanos = leaseTtl.toNanos();
-        this.releases = releases;
+        this.release = release;
     }
 
     @Nullable Hold get(Holder holder) {
@@ -40,12 +62,24 @@ final class ThreadHolds {
     }
 
     void put(Holder holder, Hold hold) {
-        holds.put(holder, hold);
+        if (holds.put(holder, hold) == null) {
+            CallbackThread.countLocks(holder.thread(), 1);
+        }
         scheduleScan();
     }
 
-    void remove(Holder holder) {
-        holds.remove(holder);
+    /** Removes a hold, and returns false if it is already gone. */
+    boolean remove(Holder holder, Hold hold) {
+        boolean removed = holds.remove(holder, hold);
+        if (removed) {
+            CallbackThread.countLocks(holder.thread(), -1);
+        }
+        return removed;
+    }
+
+    /** Returns whether a thread may have locked something that has no hold any more. */
+    boolean hasDroppedHoldsOf(Thread thread) {
+        return withDroppedHolds.contains(thread);
     }
 
     private void scheduleScan() {
@@ -56,29 +90,60 @@ final class ThreadHolds {
 
     private void scan() {
         scheduled.set(false);
-        for (Holder holder : List.copyOf(holds.keySet())) {
-            Hold hold = holder.thread().isAlive() ? null : holds.remove(holder);
-            if (hold != null && hold.handle().isHeld()) {
-                threadEnded(holder, hold.handle());
+        Map<Thread, List<Map.Entry<Holder, Hold>>> expired = new HashMap<>();
+        for (Map.Entry<Holder, Hold> entry : holds.entrySet()) {
+            Thread thread = entry.getKey().thread();
+            Permits.Handle handle = entry.getValue().handle();
+            if (!thread.isAlive()) {
+                if (remove(entry.getKey(), entry.getValue()) && handle.isHeld()) {
+                    threadEnded(entry.getKey(), handle);
+                }
+            } else if (handle.hasHoldLimit() && !handle.isHeld()) {
+                expired.computeIfAbsent(thread, unused -> new ArrayList<>()).add(entry);
             }
         }
+        expired.values().forEach(this::dropOldest);
         if (!holds.isEmpty() && !connection.isClosed()) {
             scheduleScan();
+        }
+    }
+
+    private void dropOldest(List<Map.Entry<Holder, Hold>> expired) {
+        expired.sort(Comparator.comparingLong(entry -> entry.getValue().handle().token()));
+        for (int i = 0; i < expired.size() - EXPIRED_HOLDS_PER_THREAD; i++) {
+            Map.Entry<Holder, Hold> entry = expired.get(i);
+            withDroppedHolds.add(entry.getKey().thread());
+            remove(entry.getKey(), entry.getValue());
         }
     }
 
     private void threadEnded(Holder holder, Permits.Handle handle) {
         String thread = holder.thread().getName();
         // A main method may lock, start a service that must run only once, and return.
-        if (releases && !MAIN_THREAD.matcher(thread).matches()) {
-            handle.revoke("its thread '" + thread + "' ended without unlocking");
+        if (release == Release.NEVER || MAIN_THREAD.matcher(thread).matches()) {
+            warnOfKeptLock(holder, handle, "; revoke it if that is not intended");
+        } else if (release == Release.UNLESS_IN_USE && handle.inUse) {
+            warnOfKeptLock(
+                    holder,
+                    handle,
+                    ", because its token or lost() may be in use; revoke it if that is not intended,"
+                            + " or set releaseLocksOfEndedThreads to true to release such locks");
         } else {
-            LOG.warn(
-                    "Thread '{}' ended without unlocking {} (token {}) in group {}. The lock stays held; revoke it if that is not intended",
-                    LogText.escape(thread),
-                    LogText.escape(holder.request().name()),
-                    handle.token(),
-                    connection.group().id());
+            handle.revoke(
+                    "its thread '"
+                            + thread
+                            + "' ended without unlocking (set releaseLocksOfEndedThreads to false to"
+                            + " keep such locks)");
         }
+    }
+
+    private void warnOfKeptLock(Holder holder, Permits.Handle handle, String advice) {
+        LOG.warn(
+                "Thread '{}' ended without unlocking {} (token {}) in group {}. The lock stays held{}",
+                LogText.escape(holder.thread().getName()),
+                LogText.escape(holder.request().name()),
+                handle.token(),
+                connection.group().id(),
+                advice);
     }
 }

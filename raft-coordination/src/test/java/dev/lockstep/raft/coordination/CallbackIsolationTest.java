@@ -2,6 +2,7 @@ package dev.lockstep.raft.coordination;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.lockstep.raft.node.Subscription;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
@@ -9,8 +10,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -25,6 +28,7 @@ class CallbackIsolationTest {
     private final Coordination client =
             Coordination.builder()
                     .staleAfter(Duration.ofMillis(500))
+                    .callbackOverlap(CallbackOverlap.WHEN_SLOW)
                     .open(cluster.host(cluster.nodes().get(0)));
     private final Semaphore blocked = new Semaphore(0);
     private final CompletableFuture<Void> released = new CompletableFuture<>();
@@ -108,5 +112,89 @@ class CallbackIsolationTest {
         assertThat(states.take()).isEqualTo(ConnectionState.SUSPENDED);
         released.complete(null);
         assertThat(states.take()).isEqualTo(ConnectionState.CONNECTED);
+    }
+
+    @Test
+    void blockedLossStageDoesNotKeepTheLossFromOtherHolders() throws Exception {
+        Coordination byDefault = Coordination.connect(client.group());
+        for (String name : List.of("a", "b")) {
+            var unused = byDefault.lock(name).acquireAsync().join().lost().thenRun(this::block);
+        }
+        byDefault.close();
+        assertThat(blocked.tryAcquire(2, 8, TimeUnit.SECONDS)).isTrue();
+    }
+
+    @Test
+    void lockOfAWatchStaysOnItsThreadAfterAnOlderOneReturns() throws Exception {
+        FencedLock lock = client.lock("batch");
+        DistributedMap map = client.map("m");
+        BlockingQueue<Integer> holdCounts = new LinkedBlockingQueue<>();
+        CompletableFuture<Thread> first = new CompletableFuture<>();
+        Subscription slow =
+                map.observe(
+                        "other",
+                        listing -> {
+                            first.complete(Thread.currentThread());
+                            block();
+                        });
+        blocked.acquire();
+        map.watch(
+                "batch",
+                change -> {
+                    if (change.puts().isEmpty()) {
+                        lock.unlock();
+                    } else {
+                        lock.lock();
+                    }
+                    holdCounts.add(lock.getHoldCount());
+                });
+        map.put("batch", "open");
+        assertThat(holdCounts.take()).isOne();
+        released.complete(null);
+        slow.close();
+        slow.ended().join();
+        map.delete("batch");
+        assertThat(holdCounts.take()).isZero();
+        await().until(() -> threadOfACallback(map).equals(first.join()));
+    }
+
+    private static Thread threadOfACallback(DistributedMap map) {
+        CompletableFuture<Thread> thread = new CompletableFuture<>();
+        Subscription observer = map.observe("", listing -> thread.complete(Thread.currentThread()));
+        thread.join();
+        observer.close();
+        return thread.join();
+    }
+
+    @Test
+    void watchThatCatchesUpLetsOtherCallbacksRunBetweenItsChanges() {
+        DistributedMap map = client.map("m");
+        long from = map.put("start", "");
+        long first = map.put("k", "1");
+        long second = map.put("k", "2");
+        List<Long> seen = new CopyOnWriteArrayList<>();
+        try (Coordination serial =
+                Coordination.builder()
+                        .callbackOverlap(CallbackOverlap.NEVER)
+                        .connect(client.group())) {
+            serial.map("m")
+                    .watch(
+                            "k",
+                            from,
+                            change -> {
+                                if (seen.isEmpty()) {
+                                    var call =
+                                            serial.map("m")
+                                                    .getAsync("k")
+                                                    .thenRun(() -> seen.add(0L));
+                                    // The call is answered meanwhile, and its stage is queued.
+                                    await().pollDelay(Duration.ofMillis(100))
+                                            .until(() -> serial.map("m").get("k").isPresent());
+                                    assertThat(CompletableFuture.allOf(call)).isNotDone();
+                                }
+                                seen.add(change.revision());
+                            });
+            await().untilAsserted(() -> assertThat(seen).containsExactly(first, 0L, second));
+        }
     }
 }

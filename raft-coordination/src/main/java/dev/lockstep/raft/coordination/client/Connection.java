@@ -2,6 +2,7 @@ package dev.lockstep.raft.coordination.client;
 
 import dev.lockstep.raft.coordination.client.callback.CallbackFuture;
 import dev.lockstep.raft.coordination.client.callback.Callbacks;
+import dev.lockstep.raft.coordination.client.callback.OverlapPolicy;
 import dev.lockstep.raft.coordination.state.structure.Wire;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
@@ -55,6 +56,7 @@ public final class Connection {
     private final @Nullable Workers workers;
     private final EventLoop loop;
     private final Executor dispatcher;
+    private final OverlapPolicy overlap;
     private final Callbacks callbacks;
     private final Callbacks losses;
     private final EventLoop leaseLoop;
@@ -76,11 +78,16 @@ public final class Connection {
 
     /** Creates a connection that runs on daemon threads, unless workers are given. */
     public Connection(GroupClient group, Clock clock, @Nullable Workers workers) {
-        this(group, clock, workers, CallTracer.NONE);
+        this(group, clock, workers, CallTracer.NONE, OverlapPolicy.byDefault());
     }
 
     public Connection(
-            GroupClient group, Clock clock, @Nullable Workers workers, CallTracer tracer) {
+            GroupClient group,
+            Clock clock,
+            @Nullable Workers workers,
+            CallTracer tracer,
+            OverlapPolicy overlap) {
+        this.overlap = overlap;
         this.tracer = tracer;
         this.clock = clock;
         this.workers = workers;
@@ -96,8 +103,8 @@ public final class Connection {
             loop = loops.loop("coordination");
             dispatcher = loop::execute;
         }
-        callbacks = Callbacks.create("coordination-callbacks", workers);
-        losses = Callbacks.create("coordination-losses", workers);
+        callbacks = newCallbacks("coordination-callbacks");
+        losses = Callbacks.create("coordination-losses", workers, overlap.forLosses());
         leaseLoop = loops.loop("coordination-leases");
         session = new SessionChannel(this);
     }
@@ -127,6 +134,11 @@ public final class Connection {
     /** Returns the executor for application code. */
     public Callbacks callbacks() {
         return callbacks;
+    }
+
+    /** Returns an executor for application code that must not wait for {@link #callbacks}. */
+    Callbacks newCallbacks(String name) {
+        return Callbacks.create(name, workers, overlap);
     }
 
     public BlockedCalls blockedCalls() {
@@ -347,8 +359,8 @@ public final class Connection {
     public <T> CompletableFuture<T> expose(CompletableFuture<T> future, Runnable abandoned) {
         Executor context = tracer.captureContext();
         standingWork.begin();
-        Executor delivery = task -> callbacks.execute(() -> deliver(context, task));
-        CompletableFuture<T> copy = new CallbackFuture<>(callbacks, null);
+        CallbackFuture<T> copy = new CallbackFuture<>(callbacks);
+        Executor delivery = task -> copy.deliver(() -> deliver(context, task));
         when(
                 future,
                 value ->
@@ -359,8 +371,7 @@ public final class Connection {
                                     }
                                 }),
                 failure -> delivery.execute(() -> copy.completeExceptionally(failure)));
-        always(
-                copy,
+        copy.onDone(
                 () -> {
                     standingWork.end();
                     if (!future.isDone() || copy.isCancelled()) {

@@ -5,7 +5,6 @@ import dev.lockstep.raft.coordination.client.callback.Callbacks;
 import dev.lockstep.raft.coordination.state.lease.PermitTable;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.EventLoop;
-import dev.lockstep.raft.spi.Workers;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,7 +39,6 @@ public final class ConnectionMonitor<S> {
     private static final int PROBES_PER_LIMIT = 5;
 
     private final Connection connection;
-    private final @Nullable Workers workers;
     private final long limitNanos;
     private final States<S> states;
 
@@ -60,11 +58,9 @@ public final class ConnectionMonitor<S> {
         }
     }
 
-    public ConnectionMonitor(
-            Connection connection, @Nullable Workers workers, Duration limit, States<S> states) {
+    public ConnectionMonitor(Connection connection, Duration limit, States<S> states) {
         this.states = states;
         this.connection = connection;
-        this.workers = workers;
         limitNanos = limit.toNanos();
     }
 
@@ -100,7 +96,7 @@ public final class ConnectionMonitor<S> {
     /** The monitoring from the first listener's arrival until the last one's departure. */
     private final class Run {
         final Map<Consumer<S>, CallbackSource> audience = new LinkedHashMap<>();
-        private final Callbacks notifications = Callbacks.create("coordination-state", workers);
+        private final Callbacks notifications = connection.newCallbacks("coordination-state");
         private Runnable deregister = () -> {};
         private EventLoop.Cancellation nextProbe = () -> {};
         private EventLoop.Cancellation expiry = () -> {};

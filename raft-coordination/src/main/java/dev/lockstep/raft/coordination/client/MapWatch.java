@@ -2,6 +2,7 @@ package dev.lockstep.raft.coordination.client;
 
 import dev.lockstep.raft.coordination.client.callback.CallbackFuture;
 import dev.lockstep.raft.coordination.client.callback.CallbackSource;
+import dev.lockstep.raft.coordination.client.callback.Callbacks;
 import dev.lockstep.raft.coordination.map.KeyValue;
 import dev.lockstep.raft.coordination.map.Listing;
 import dev.lockstep.raft.coordination.map.MapChange;
@@ -50,6 +51,10 @@ public abstract class MapWatch implements Subscription, Feed {
     private volatile @Nullable CompletableFuture<?> pending;
     private volatile @Nullable CompletableFuture<?> poll;
     private volatile boolean endObserved;
+    private volatile boolean served;
+
+    /** Null unless requests have been refused since the last response. */
+    private volatile @Nullable Long refusedSinceNanos;
 
     private MapWatch(Connection connection, GroupClient view, String map, String prefix) {
         this.view = view;
@@ -74,8 +79,12 @@ public abstract class MapWatch implements Subscription, Feed {
         return new Listings(connection, map, prefix, observer).start();
     }
 
-    /** Passes a page to the application, on a callback thread. */
-    abstract void deliver(EventPage page);
+    /**
+     * Passes a page to the application, on a callback thread.
+     *
+     * @return false if it has stopped early, to let other callbacks run
+     */
+    abstract boolean deliver(EventPage page);
 
     /** Prepares to continue after missing events, or returns false if that would leave a gap. */
     abstract boolean recover();
@@ -100,18 +109,22 @@ public abstract class MapWatch implements Subscription, Feed {
                         connection.loop().execute(() -> step(this::request));
                     } else {
                         // Many watches that wait for a blocked callback must not fill the heap.
-                        Reference<EventPage> waiting = new SoftReference<>(page);
-                        callBack(() -> deliverUnlessCollected(waiting));
+                        deliverLater(new SoftReference<>(page));
                     }
                 });
     }
 
-    /** A collected page is requested again, because the revision has not advanced. */
-    private void deliverUnlessCollected(Reference<EventPage> waiting) {
-        EventPage page = waiting.get();
-        if (page != null) {
-            deliver(page);
-        }
+    /** The rest of a collected page is requested again, from the revision that was reached. */
+    private void deliverLater(Reference<EventPage> waiting) {
+        callBack(
+                () -> {
+                    EventPage page = waiting.get();
+                    if (page == null || deliver(page)) {
+                        step(this::request);
+                    } else {
+                        deliverLater(waiting);
+                    }
+                });
     }
 
     final <T> void expect(CompletableFuture<T> response, Consumer<T> handler) {
@@ -124,23 +137,18 @@ public abstract class MapWatch implements Subscription, Feed {
                 value -> {
                     pending = null;
                     poll = null;
+                    served = true;
+                    refusedSinceNanos = null;
                     step(() -> handler.accept(value));
                 },
                 cause -> step(() -> failed(cause)));
     }
 
     final void callBack(Runnable delivery) {
-        connection
-                .callbacks()
-                .execute(
-                        source,
-                        () -> {
-                            step(delivery);
-                            step(this::request);
-                        });
+        connection.callbacks().execute(source, () -> step(delivery));
     }
 
-    private void step(Runnable action) {
+    final void step(Runnable action) {
         try {
             if (!stopped) {
                 action.run();
@@ -151,11 +159,42 @@ public abstract class MapWatch implements Subscription, Feed {
     }
 
     private void failed(Throwable cause) {
-        if (cause instanceof EventsCompacted ? recover() : Retry.isTransient(cause)) {
+        if (cause instanceof EventsCompacted ? recover() : retries(cause)) {
             connection.after(RETRY_NANOS, () -> step(this::request));
         } else {
             stop(cause);
         }
+    }
+
+    private boolean retries(Throwable cause) {
+        return Retry.isTransient(cause)
+                || (cause instanceof NotDone notDone
+                        && notDone.reason() == NotDone.Reason.REFUSED
+                        && retriesRefusal(cause));
+    }
+
+    /**
+     * A refusal can pass, as when a token is renewed late. The watch therefore ends only if the
+     * application has asked to hear of that, and the refusal is its first response or has outlasted
+     * the timeout of a call.
+     */
+    private boolean retriesRefusal(Throwable refusal) {
+        if (endObserved && !served) {
+            return false;
+        }
+        long nowNanos = connection.clock().nanoTime();
+        Long sinceNanos = refusedSinceNanos;
+        if (sinceNanos != null) {
+            return !endObserved || nowNanos - sinceNanos < connection.timeoutNanos();
+        }
+        refusedSinceNanos = nowNanos;
+        LOG.warn(
+                "The watch of '{}' in map {} is refused at revision {}; retrying: {}",
+                LogText.escape(prefix),
+                LogText.escape(map),
+                revision,
+                LogText.escape(refusal));
+        return true;
     }
 
     private void stop(@Nullable Throwable error) {
@@ -222,16 +261,20 @@ public abstract class MapWatch implements Subscription, Feed {
         }
 
         @Override
-        void deliver(EventPage page) {
+        boolean deliver(EventPage page) {
+            long startNanos = connection.clock().nanoTime();
             for (EventBatch batch : page.batches()) {
-                if (stopped) {
-                    return;
+                if (batch.index() > revision) {
+                    listener.accept(MapFormat.change(map, batch));
+                    revision = batch.index();
+                    if (stopped
+                            || connection.clock().nanoTime() - startNanos >= Callbacks.TICK_NANOS) {
+                        return false;
+                    }
                 }
-                listener.accept(MapFormat.change(map, batch));
-                revision = batch.index();
-                source.progressed();
             }
             revision = page.throughIndex();
+            return true;
         }
 
         @Override
@@ -268,10 +311,11 @@ public abstract class MapWatch implements Subscription, Feed {
             listing.entries().forEach(entry -> entries.put(entry.key(), entry));
             observer.accept(listing);
             revision = listing.revision();
+            step(this::request);
         }
 
         @Override
-        void deliver(EventPage page) {
+        boolean deliver(EventPage page) {
             for (EventBatch batch : page.batches()) {
                 MapChange change = MapFormat.change(map, batch);
                 change.deletes().forEach(entries::remove);
@@ -279,6 +323,7 @@ public abstract class MapWatch implements Subscription, Feed {
             }
             observer.accept(new Listing(List.copyOf(entries.values()), page.throughIndex(), false));
             revision = page.throughIndex();
+            return true;
         }
 
         @Override

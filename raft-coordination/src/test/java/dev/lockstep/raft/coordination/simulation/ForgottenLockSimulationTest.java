@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.FencedLock;
+import dev.lockstep.raft.coordination.LockLostException;
 import dev.lockstep.raft.coordination.Permit;
 import dev.lockstep.raft.coordination.inspect.LockKind;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -171,5 +173,79 @@ class ForgottenLockSimulationTest {
         simulation.pass(LEASE_TTL.multipliedBy(3));
         assertThat(next).isNotDone();
         assertThat(permit.isHeld()).isTrue();
+    }
+
+    /** Returns whether the lock passes on after its thread has used it and ended. */
+    private boolean passesOn(SimulatedClient client, String name, Consumer<FencedLock> use)
+            throws InterruptedException {
+        var lock = client.coordination().readWriteLock(name);
+        SimulatedThread thread =
+                client.spawn(
+                        () -> {
+                            lock.writeLock().lock();
+                            lock.readLock().lock();
+                            use.accept(lock.writeLock());
+                        });
+        simulation.await("the thread ends", thread::isDone);
+        thread.join();
+        CompletableFuture<Permit> next =
+                other.coordination().readWriteLock(name).writeLock().acquireAsync();
+        simulation.pass(LEASE_TTL.multipliedBy(3));
+        return next.isDone();
+    }
+
+    @Test
+    void lockWhoseTokenOrLossIsInUseOutlivesItsThreadByDefault() throws InterruptedException {
+        assertThat(passesOn(holder, "token", FencedLock::token)).isFalse();
+        assertThat(passesOn(holder, "lost", lock -> assertThat(lock.lost()).isNotDone())).isFalse();
+        assertThat(passesOn(holder, "checked", FencedLock::isHeldByCurrentThread)).isTrue();
+        SimulatedClient releasing =
+                simulation.client(
+                        Coordination.builder()
+                                .leaseTtl(LEASE_TTL)
+                                .releaseLocksOfEndedThreads(true));
+        assertThat(passesOn(releasing, "released", FencedLock::token)).isTrue();
+    }
+
+    @Test
+    void liveThreadKeepsOnlyItsLatestExpiredHolds() {
+        Coordination app = holder.coordination();
+        Duration brief = Duration.ofSeconds(1);
+        holder.call(
+                () -> {
+                    assertThatThrownBy(app.lock("never")::unlock)
+                            .isExactlyInstanceOf(IllegalMonitorStateException.class);
+                    app.lock("revoked").lock();
+                    holder.join(
+                            app.inspector()
+                                    .revokeLock(
+                                            LockKind.LOCK, "revoked", app.lock("revoked").token()));
+                    app.lock("held", Duration.ofHours(1)).lock();
+                    for (int i = 0; i < 10; i++) {
+                        app.lock("order-" + i, brief).lock();
+                    }
+                    holder.sleep(brief.plus(LEASE_TTL.multipliedBy(2)));
+                    for (int i = 0; i < 10; i++) {
+                        FencedLock lock = app.lock("order-" + i);
+                        assertThat(lock.getHoldCount()).isEqualTo(i < 2 ? 0 : 1);
+                        assertThatThrownBy(lock::unlock).isInstanceOf(LockLostException.class);
+                    }
+                    assertThat(app.lock("held").isHeldByCurrentThread()).isTrue();
+                    return assertThatThrownBy(app.lock("revoked")::lock)
+                            .isInstanceOf(LockLostException.class);
+                });
+    }
+
+    @Test
+    void lockWithoutAHoldLimitIgnoresTheDefault() {
+        Coordination limited =
+                simulation
+                        .client(Coordination.builder().leaseTtl(LEASE_TTL).maxHoldTime(LIMIT))
+                        .coordination();
+        Permit exempt = await(limited.lockWithoutHoldLimit("a").acquireAsync());
+        Permit usual = await(limited.lock("b").acquireAsync());
+        simulation.pass(LIMIT.plusSeconds(1));
+        assertThat(exempt.isHeld()).isTrue();
+        assertThat(usual.isHeld()).isFalse();
     }
 }

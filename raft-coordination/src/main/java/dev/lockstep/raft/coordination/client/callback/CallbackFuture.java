@@ -5,19 +5,42 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** A future that a callback task completes, and that other callbacks can wait for. */
 public final class CallbackFuture<T> extends CompletableFuture<T> {
     private final Callbacks callbacks;
-    private final @Nullable CallbackSource source;
+    private final CallbackSource source;
+    private final boolean derived;
+
+    /** The number of dependents that run no application code. */
+    private final AtomicInteger ownDependents = new AtomicInteger();
 
     /** Set if a timeout or another future may end a wait, which is then never refused. */
     private volatile boolean mayEndOtherwise;
 
-    public CallbackFuture(Callbacks callbacks, @Nullable CallbackSource source) {
+    /** Creates a future that {@link #deliver} completes. */
+    public CallbackFuture(Callbacks callbacks) {
+        this(callbacks, CallbackSource.future(), false);
+    }
+
+    CallbackFuture(Callbacks callbacks, CallbackSource source, boolean derived) {
         this.callbacks = callbacks;
         this.source = source;
+        this.derived = derived;
+        mayEndOtherwise = derived; // as with applyToEither or an asynchronous stage
+    }
+
+    /** Submits the task that completes this future. */
+    public void deliver(Runnable completion) {
+        callbacks.execute(source, completion);
+    }
+
+    /** Runs an action of the client, not of the application, when this future completes. */
+    public void onDone(Runnable action) {
+        CompletableFuture<T> unused = whenComplete((value, failure) -> action.run());
+        ownDependents.incrementAndGet();
     }
 
     /**
@@ -30,7 +53,9 @@ public final class CallbackFuture<T> extends CompletableFuture<T> {
         if (shared.isDone()) {
             return shared.copy();
         }
-        CompletableFuture<T> copy = new CallbackFuture<>(callbacks, source);
+        CallbackSource own = CallbackSource.future();
+        CompletableFuture<T> copy =
+                new CallbackFuture<>(callbacks, source == null ? own : source, false);
         CompletableFuture<T> unused =
                 shared.whenCompleteAsync(
                         (value, failure) -> {
@@ -40,26 +65,26 @@ public final class CallbackFuture<T> extends CompletableFuture<T> {
                                 copy.completeExceptionally(new CompletionException(failure));
                             }
                         },
-                        callbacks);
+                        task -> callbacks.execute(own, task));
         return copy;
     }
 
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
-        CallbackFuture<U> dependent = new CallbackFuture<>(callbacks, source);
-        dependent.mayEndOtherwise = true; // as with applyToEither or an asynchronous stage
-        return dependent;
+        return new CallbackFuture<>(callbacks, source, true);
     }
 
     @Override
     public CompletableFuture<T> orTimeout(long timeout, TimeUnit unit) {
         mayEndOtherwise = true;
+        ownDependents.incrementAndGet();
         return super.orTimeout(timeout, unit);
     }
 
     @Override
     public CompletableFuture<T> completeOnTimeout(T value, long timeout, TimeUnit unit) {
         mayEndOtherwise = true;
+        ownDependents.incrementAndGet();
         return super.completeOnTimeout(value, timeout, unit);
     }
 
@@ -83,7 +108,13 @@ public final class CallbackFuture<T> extends CompletableFuture<T> {
     }
 
     private void beforeWait(boolean mayEnd) {
-        if (!isDone() && !callbacks.prepareToWait(source) && !mayEnd) {
+        if (isDone()) {
+            return;
+        }
+        if (!derived && getNumberOfDependents() <= ownDependents.get()) {
+            source.awaitedWithoutStages = true;
+        }
+        if (!callbacks.prepareToWait(source) && !mayEnd) {
             throw new IllegalStateException(
                     "waiting for this future would deadlock, because it cannot complete until the"
                             + " current callback returns; the call may still take effect. Use"

@@ -1,7 +1,6 @@
 package dev.lockstep.raft.coordination.client.callback;
 
 import dev.lockstep.raft.spi.EventLoop;
-import org.jspecify.annotations.Nullable;
 
 /** Runs all callbacks on one loop, which keeps a simulation deterministic. */
 record CallbackLoop(EventLoop loop) implements Callbacks {
@@ -11,7 +10,7 @@ record CallbackLoop(EventLoop loop) implements Callbacks {
     }
 
     @Override
-    public boolean prepareToWait(@Nullable CallbackSource source) {
+    public boolean prepareToWait(CallbackSource source) {
         return !loop.inLoop();
     }
 

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,14 +56,22 @@ final class CallbackQueue {
         return oldest;
     }
 
-    @Nullable Task start() {
-        Task task = peek();
-        if (task != null) {
-            Share share = share(task.source().kind);
-            share.ready.remove();
-            share.freeThreads--;
+    /** Returns the oldest task that completes a matching future, if that kind has a thread left. */
+    @Nullable Task peekFuture(Predicate<CallbackSource> matches) {
+        if (!isFull(Kind.FUTURE)) {
+            for (Task task : share(Kind.FUTURE).ready) {
+                if (matches.test(task.source())) {
+                    return task;
+                }
+            }
         }
-        return task;
+        return null;
+    }
+
+    void start(Task task) {
+        Share share = share(task.source().kind);
+        share.ready.remove(task);
+        share.freeThreads--;
     }
 
     void finish(CallbackSource source) {

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.coordination.client.callback;
 
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** A watch, listener, leadership or future, whose callbacks run one at a time and in order. */
 public final class CallbackSource {
@@ -18,12 +18,18 @@ public final class CallbackSource {
     /** Tells whether the callback may run for any length of time. */
     final BooleanSupplier isLeading;
 
-    final AtomicLong progress = new AtomicLong();
+    /** The origin of the callback that made the call, if this is a future. */
+    final @Nullable Object origin;
+
+    /** Set if a thread waits for this future, whose completion runs no application code. */
+    volatile boolean awaitedWithoutStages;
 
     private CallbackSource(Kind kind, String name, BooleanSupplier isLeading) {
         this.kind = kind;
         this.name = name;
         this.isLeading = isLeading;
+        RunningCallback caller = kind == Kind.FUTURE ? CallbackThread.currentCallback() : null;
+        origin = caller == null ? null : caller.origin;
     }
 
     public static CallbackSource listener(String name) {
@@ -36,10 +42,5 @@ public final class CallbackSource {
 
     static CallbackSource future() {
         return new CallbackSource(Kind.FUTURE, "a future", () -> false);
-    }
-
-    /** Records that a task which calls the application many times has finished one call. */
-    public void progressed() {
-        progress.incrementAndGet();
     }
 }

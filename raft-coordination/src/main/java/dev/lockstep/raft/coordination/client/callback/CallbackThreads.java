@@ -3,9 +3,10 @@ package dev.lockstep.raft.coordination.client.callback;
 import dev.lockstep.raft.coordination.client.callback.CallbackSource.Kind;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.spi.Clock;
-import java.util.HashMap;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -13,68 +14,83 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs callbacks on one active thread, and replaces that thread when a callback blocks it.
+ * Runs callbacks one at a time on one thread, and takes another thread only if a callback blocks.
  *
- * <p>Short callbacks therefore never overlap, and only a blocked callback costs a thread. A
- * supervisor thread finds those. It counts its own ticks instead of reading a clock, so that a
- * pause of the process is not blamed on a callback. All threads end when idle. The state is guarded
- * by this.
+ * <p>A callback is exclusive when it starts: no other starts before it returns. It ceases to be so
+ * when it waits for a future of its client, or when it is slow and the {@link OverlapPolicy} passes
+ * it. Until then, only a future that a thread waits for may overtake a slow callback.
+ *
+ * <p>A supervisor thread finds slow callbacks. It counts its own ticks instead of reading a clock,
+ * so that a pause of the process is not blamed on a callback. Idle threads end unless they hold a
+ * lock. The state is guarded by this.
  */
 final class CallbackThreads implements Callbacks {
     private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
     private static final int THREADS_PER_KIND = 256;
     private static final long HANG_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
-    private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long MIN_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-    private static final int TICKS_UNTIL_BLOCKED = 4;
+    private static final int TICKS_UNTIL_SLOW = 4;
+    private static final long SLOW_NANOS = TICKS_UNTIL_SLOW * TICK_NANOS;
 
     private final String name;
+    private final OverlapPolicy policy;
     private final long hangNanos;
+    private final long idleNanos;
     private final CallbackQueue queue;
-    private final Map<Thread, RunningCallback> running = new HashMap<>();
-    private @Nullable Thread active;
+    private final Set<RunningCallback> running = new HashSet<>();
+
+    /** Each callback after the first has overtaken the earlier ones. */
+    private final List<RunningCallback> exclusive = new ArrayList<>();
+
+    private final List<CallbackThread> idle = new ArrayList<>();
+    private long threadsStarted;
     private @Nullable Thread supervisor;
     private boolean supervisorIsIdle;
     private boolean startedSinceTick;
     private boolean closed;
 
-    /** Halves with each replacement, so that a series of blocked callbacks is passed quickly. */
+    /** Halves with each callback that is passed, so that a series of them is passed quickly. */
     private long tickNanos = TICK_NANOS;
 
-    private long sinceReplacementNanos;
+    private long sincePassingNanos;
 
-    CallbackThreads(String name) {
-        this(name, THREADS_PER_KIND, HANG_NANOS);
+    CallbackThreads(String name, OverlapPolicy policy) {
+        this(name, policy, THREADS_PER_KIND, HANG_NANOS, IDLE_NANOS);
     }
 
-    CallbackThreads(String name, int threadsPerKind, long hangNanos) {
+    CallbackThreads(
+            String name, OverlapPolicy policy, int threadsPerKind, long hangNanos, long idleNanos) {
         this.name = "lockstep-" + name;
+        this.policy = policy;
         this.hangNanos = hangNanos;
+        this.idleNanos = idleNanos;
         queue = new CallbackQueue(threadsPerKind);
     }
 
     @Override
     public synchronized void execute(CallbackSource source, Runnable task) {
         queue.add(source, task);
-        wake();
+        if (exclusive.isEmpty() || (mayBeOvertaken() && overtakes(source))) {
+            startNext();
+        }
     }
 
     @Override
-    public synchronized boolean prepareToWait(@Nullable CallbackSource source) {
-        RunningCallback current = running.get(Thread.currentThread());
-        if (current == null) {
+    public synchronized boolean prepareToWait(CallbackSource source) {
+        RunningCallback current = CallbackThread.currentCallback();
+        if (current == null || !running.contains(current)) {
             return true;
         }
-        if (current.source.equals(source)) {
+        if (current.source.equals(source) && source.kind != Kind.FUTURE) {
             return false;
         }
-        if (Thread.currentThread().equals(active)) {
+        if (exclusive.contains(current)) {
             if (current.source.kind == Kind.FUTURE && queue.isFull(Kind.FUTURE)) {
                 return false;
             }
-            active = null;
-            wake();
+            exclusive.remove(current);
+            startNext();
         }
         return true;
     }
@@ -82,140 +98,184 @@ final class CallbackThreads implements Callbacks {
     @Override
     public synchronized void close() {
         closed = true;
-        LockSupport.unpark(active);
+        idle.forEach(LockSupport::unpark);
     }
 
-    private void wake() {
-        if (queue.peek() == null) {
+    private void startNext() {
+        CallbackQueue.Task task =
+                exclusive.isEmpty()
+                        ? queue.peek()
+                        : mayBeOvertaken() ? queue.peekFuture(this::overtakes) : null;
+        if (task == null) {
             return;
         }
         if (supervisor == null) {
-            supervisor = start(name + "-supervisor", this::supervise);
+            supervisor = start(new Thread(null, this::supervise, name + "-supervisor", 0, false));
         }
-        if (active == null) {
-            active = start(name, this::work);
-        } else if (!running.containsKey(active)) {
-            LockSupport.unpark(active);
+        CallbackThread thread = takeThread();
+        if (thread == null) {
+            return;
         }
-    }
-
-    private static @Nullable Thread start(String name, Runnable body) {
-        Thread thread = new Thread(null, body, name, 0, false);
-        thread.setDaemon(true);
-        try {
-            thread.start();
-            return thread;
-        } catch (OutOfMemoryError e) {
-            // The tasks stay queued, and the next tick or task tries again.
-            LOG.warn("Cannot start thread {}, so callbacks are delayed: {}", name, e.toString());
-            return null;
+        queue.start(task);
+        RunningCallback overtaken = exclusive.isEmpty() ? null : exclusive.get(0);
+        if (overtaken != null && !task.source().awaitedWithoutStages) {
+            policy.overlaps(overtaken, "may be waiting for a call that it has made");
         }
-    }
-
-    private void work() {
-        Thread self = Thread.currentThread();
-        while (runNext(self)) {
-            /* Each task has its own frame, so an idle thread retains none. */
+        RunningCallback callback = new RunningCallback(task, thread, overtaken);
+        running.add(callback);
+        exclusive.add(callback);
+        thread.current = callback;
+        if (!thread.equals(Thread.currentThread())) {
+            LockSupport.unpark(thread);
         }
-    }
-
-    private boolean runNext(Thread self) {
-        CallbackQueue.Task task = awaitTask(self);
-        if (task == null) {
-            return false;
-        }
-        try {
-            task.action().run();
-        } catch (Throwable e) {
-            LOG.error("A coordination callback failed", LogText.escapeMessages(e));
-        } finally {
-            finish(self, task.source());
-        }
-        return true;
-    }
-
-    private synchronized void finish(Thread self, CallbackSource source) {
-        running.remove(self);
-        queue.finish(source);
-        if (active == null) {
-            active = self;
-        } else if (!self.equals(active)) {
-            wake();
-        }
-    }
-
-    private CallbackQueue.@Nullable Task awaitTask(Thread self) {
-        long sinceNanos = Clock.SYSTEM.nanoTime();
-        while (true) {
-            boolean unused = Thread.interrupted(); // meant for an earlier callback
-            synchronized (this) {
-                if (!self.equals(active)) {
-                    return null;
-                }
-                CallbackQueue.Task task = queue.start();
-                if (task != null) {
-                    running.put(self, new RunningCallback(task.source(), self));
-                    startedSinceTick = true;
-                    wakeSupervisor();
-                    return task;
-                }
-                if (closed || Clock.SYSTEM.nanoTime() - sinceNanos >= IDLE_NANOS) {
-                    active = null;
-                    if (running.isEmpty()) {
-                        LockSupport.unpark(supervisor);
-                    }
-                    return null;
-                }
-            }
-            LockSupport.parkNanos(this, IDLE_NANOS);
-        }
-    }
-
-    private void wakeSupervisor() {
+        startedSinceTick = true;
         if (supervisorIsIdle) {
             supervisorIsIdle = false;
             LockSupport.unpark(supervisor);
         }
     }
 
+    private boolean mayBeOvertaken() {
+        return policy.allowsOvertaking()
+                && exclusive.get(exclusive.size() - 1).runningNanos() >= SLOW_NANOS;
+    }
+
+    /** A wait through {@code allOf} or a latch shows only in that the calling thread is parked. */
+    private boolean overtakes(CallbackSource source) {
+        RunningCallback slow = exclusive.get(0);
+        return source.awaitedWithoutStages
+                || (slow.origin.equals(source.origin) && slow.isParked());
+    }
+
+    private @Nullable CallbackThread takeThread() {
+        CallbackThread best = null;
+        for (CallbackThread thread : idle) {
+            if (best == null || thread.isPreferredTo(best)) {
+                best = thread;
+            }
+        }
+        if (best == null) {
+            return start(new CallbackThread(name, threadsStarted++, this::work));
+        }
+        idle.remove(best);
+        return best;
+    }
+
+    private static <T extends Thread> @Nullable T start(T thread) {
+        thread.setDaemon(true);
+        try {
+            thread.start();
+            return thread;
+        } catch (OutOfMemoryError e) {
+            // The tasks stay queued, and the next tick or task tries again.
+            LOG.warn(
+                    "Cannot start thread {}, so callbacks are delayed: {}",
+                    thread.getName(),
+                    e.toString());
+            return null;
+        }
+    }
+
+    private void work() {
+        CallbackThread self = (CallbackThread) Thread.currentThread();
+        while (runNext(self)) {
+            /* Each task has its own frame, so an idle thread retains none. */
+        }
+    }
+
+    private boolean runNext(CallbackThread self) {
+        RunningCallback callback = awaitCallback(self);
+        if (callback == null) {
+            return false;
+        }
+        try {
+            callback.action.run();
+        } catch (Throwable e) {
+            LOG.error("A coordination callback failed", LogText.escapeMessages(e));
+        } finally {
+            finish(self, callback);
+        }
+        return true;
+    }
+
+    private synchronized void finish(CallbackThread self, RunningCallback callback) {
+        self.current = null;
+        running.remove(callback);
+        if (!exclusive.remove(callback)) {
+            policy.finished(callback);
+        }
+        queue.finish(callback.source);
+        idle.add(self);
+        startNext();
+    }
+
+    private @Nullable RunningCallback awaitCallback(CallbackThread self) {
+        long sinceNanos = Clock.SYSTEM.nanoTime();
+        while (true) {
+            boolean unused = Thread.interrupted(); // meant for an earlier callback
+            synchronized (this) {
+                RunningCallback assigned = self.current;
+                if (assigned != null) {
+                    return assigned;
+                }
+                boolean expired = Clock.SYSTEM.nanoTime() - sinceNanos >= idleNanos;
+                if (closed || (expired && !self.holdsLock())) {
+                    idle.remove(self);
+                    if (idle.isEmpty() && running.isEmpty()) {
+                        LockSupport.unpark(supervisor);
+                    }
+                    return null;
+                }
+            }
+            LockSupport.parkNanos(this, idleNanos);
+        }
+    }
+
     private void supervise() {
         HangLog log = new HangLog(hangNanos);
-        while (true) {
-            long sleepNanos;
-            List<RunningCallback> observed;
-            synchronized (this) {
-                replaceIfBlocked();
-                observed = List.copyOf(running.values());
-                boolean noWork = observed.isEmpty() && queue.peek() == null;
-                if (noWork && active == null) {
-                    supervisor = null;
-                    return;
-                }
-                supervisorIsIdle = noWork && !startedSinceTick;
-                startedSinceTick = false;
-                sleepNanos = supervisorIsIdle ? IDLE_NANOS : tickNanos;
-            }
-            boolean unused = Thread.interrupted();
-            LockSupport.parkNanos(this, sleepNanos);
-            log.tick(stillRunning(observed), sleepNanos);
+        while (superviseOneTick(log)) {
+            /* Each tick has its own frame, so an idle supervisor retains no task. */
         }
+    }
+
+    private boolean superviseOneTick(HangLog log) {
+        long sleepNanos;
+        List<RunningCallback> observed;
+        synchronized (this) {
+            passSlowCallbacks();
+            observed = List.copyOf(running);
+            boolean noWork = observed.isEmpty() && queue.peek() == null;
+            if (noWork && idle.isEmpty()) {
+                supervisor = null;
+                return false;
+            }
+            supervisorIsIdle = noWork && !startedSinceTick;
+            startedSinceTick = false;
+            sleepNanos = supervisorIsIdle ? IDLE_NANOS : tickNanos;
+        }
+        boolean unused = Thread.interrupted();
+        LockSupport.parkNanos(this, sleepNanos);
+        log.tick(stillRunning(observed), sleepNanos);
+        return true;
     }
 
     private synchronized List<RunningCallback> stillRunning(List<RunningCallback> observed) {
-        return observed.stream().filter(each -> each.equals(running.get(each.thread))).toList();
+        return observed.stream().filter(running::contains).toList();
     }
 
-    private void replaceIfBlocked() {
-        RunningCallback current = running.get(active);
-        sinceReplacementNanos += tickNanos;
-        if (current != null && current.ticks() >= TICKS_UNTIL_BLOCKED) {
-            active = null;
-            sinceReplacementNanos = 0;
+    private void passSlowCallbacks() {
+        sincePassingNanos += tickNanos;
+        if (queue.peek() != null && exclusive.removeIf(this::isPassed)) {
+            sincePassingNanos = 0;
             tickNanos = Math.max(MIN_TICK_NANOS, tickNanos / 2);
         }
-        if (queue.peek() == null || sinceReplacementNanos > TICKS_UNTIL_BLOCKED * TICK_NANOS) {
+        if (queue.peek() == null || sincePassingNanos > SLOW_NANOS) {
             tickNanos = TICK_NANOS;
         }
-        wake();
+        startNext();
+    }
+
+    private boolean isPassed(RunningCallback callback) {
+        return callback.ticks() >= TICKS_UNTIL_SLOW && policy.passes(callback, hangNanos);
     }
 }

@@ -2,24 +2,50 @@ package dev.lockstep.raft.coordination.client.callback;
 
 import dev.lockstep.raft.model.LogText;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Times and reports one task. Only the supervisor thread calls its methods. */
+/** Times and reports one task. Only the supervisor thread changes it. */
 final class RunningCallback {
     private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
 
     final CallbackSource source;
-    final Thread thread;
+    final Runnable action;
+    final boolean beganWithLock;
+
+    /** Identifies this callback together with the stages that overtake it, and so its calls. */
+    final Object origin;
+
+    private final Thread thread;
+    private volatile long runningNanos;
     private long ticks;
-    private long progress;
     private long stalledNanos;
     private boolean leading;
     private boolean reported;
 
-    RunningCallback(CallbackSource source, Thread thread) {
-        this.source = source;
+    RunningCallback(
+            CallbackQueue.Task task, CallbackThread thread, @Nullable RunningCallback overtaken) {
+        source = task.source();
+        action = task.action();
+        beganWithLock = thread.holdsLock();
+        origin = overtaken == null ? new Object() : overtaken.origin;
         this.thread = thread;
+    }
+
+    long runningNanos() {
+        return runningNanos;
+    }
+
+    boolean isParked() {
+        return LockSupport.getBlocker(thread) != null;
+    }
+
+    /** Returns the innermost method, which tells a wait from a sleep, a read or a computation. */
+    String currentMethod() {
+        StackTraceElement[] stack = thread.getStackTrace();
+        return stack.length == 0 ? "" : stack[0].getClassName() + "." + stack[0].getMethodName();
     }
 
     long ticks() {
@@ -29,10 +55,9 @@ final class RunningCallback {
     /** Counts a tick, and returns true once when the callback has reached the limit. */
     boolean tick(long tickNanos, long limitNanos) {
         ticks++;
-        long progressNow = source.progress.get();
+        runningNanos += tickNanos;
         boolean leadingNow = source.isLeading.getAsBoolean();
-        if (progressNow != progress || leadingNow != leading) {
-            progress = progressNow;
+        if (leadingNow != leading) {
             leading = leadingNow;
             stalledNanos = 0;
             reported = false;

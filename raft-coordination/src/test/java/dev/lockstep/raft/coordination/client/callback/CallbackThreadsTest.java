@@ -22,7 +22,9 @@ import org.slf4j.LoggerFactory;
 
 @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class CallbackThreadsTest {
-    private final Callbacks callbacks = new CallbackThreads("test", 2, 100_000_000);
+    private final Callbacks callbacks =
+            new CallbackThreads(
+                    "test", OverlapPolicy.whenBlocked(), 2, 100_000_000, Long.MAX_VALUE);
     private final CompletableFuture<Void> released = new CompletableFuture<>();
 
     @AfterEach
@@ -64,7 +66,7 @@ class CallbackThreadsTest {
 
     @Test
     void waitOnTheLastThreadForFuturesIsRefused() {
-        CompletableFuture<Void> awaited = new CallbackFuture<>(callbacks, null);
+        CompletableFuture<Void> awaited = new CallbackFuture<>(callbacks);
         CompletableFuture<Void> first = run(CallbackSource.future(), awaited::join);
         assertThatThrownBy(run(CallbackSource.future(), awaited::join)::join)
                 .hasMessageContaining("deadlock");
@@ -75,7 +77,7 @@ class CallbackThreadsTest {
     @Test
     void waitWithATimeoutIsNotRefused() {
         CallbackSource source = CallbackSource.listener("a");
-        CompletableFuture<Void> awaited = new CallbackFuture<>(callbacks, source);
+        CompletableFuture<Void> awaited = new CallbackFuture<>(callbacks, source, false);
         assertThatThrownBy(
                         run(source, () -> awaited.orTimeout(50, TimeUnit.MILLISECONDS).join())
                                 ::join)
@@ -110,17 +112,5 @@ class CallbackThreadsTest {
             logger.detachAppender(appender);
             logger.setLevel(null);
         }
-    }
-
-    @Test
-    void taskThatMakesProgressIsNotReported() {
-        CallbackSource source = CallbackSource.listener("a");
-        RunningCallback callback = new RunningCallback(source, Thread.currentThread());
-        for (int i = 0; i < 5; i++) {
-            source.progressed();
-            assertThat(callback.tick(1, 2)).isFalse();
-        }
-        assertThat(callback.tick(1, 2)).isTrue();
-        assertThat(callback.tick(1, 2)).isFalse();
     }
 }
