@@ -34,6 +34,9 @@ final class ClientLink {
     private int losses;
     Predicate<Payload> refused = command -> false;
 
+    /** Fails every call when its response arrives, as an expired token does. */
+    boolean unauthorized;
+
     ClientLink(CoordinationSimulation simulation, SimulatedProcess process) {
         this.simulation = simulation;
         loop = process.loop("link");
@@ -107,7 +110,10 @@ final class ClientLink {
                                                         (simulation.nodes.indexOf(node) + 1)
                                                                 % simulation.nodes.size());
                                     }
-                                    if (error == null) {
+                                    if (unauthorized) {
+                                        result.completeExceptionally(
+                                                new NotDone(NotDone.Reason.REFUSED, "not allowed"));
+                                    } else if (error == null) {
                                         result.complete(
                                                 value instanceof RaftSession opened
                                                         ? session(server, opened)
