@@ -15,6 +15,7 @@ import dev.lockstep.raft.runtime.capability.AttributeExchange;
 import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.proposal.TimerValidation;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
@@ -147,6 +148,7 @@ final class OpenGroup implements RaftGroup {
 
     @Override
     public int lowestApplicationVersion() {
+        TimerValidation.versionRead();
         return attributes.capabilities().lowestApplicationVersion(handle.view().configuration());
     }
 

@@ -3,6 +3,7 @@ package dev.lockstep.raft.node;
 import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.runtime.proposal.TimerValidation;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.DurableStateMachine;
@@ -102,8 +103,9 @@ public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachi
      * Checks a command when it is proposed. If this method throws, the proposal fails with {@link
      * NotDone} ({@code REFUSED}) and the exception's message. The default accepts every command.
      *
-     * <p>Only {@link HeldBack} delays a command from {@link #nextScheduledCommand}. Throw any other
-     * exception to keep clients from sending a timer's command.
+     * <p>Throw {@link HeldBack} to delay a command from {@link #nextScheduledCommand}. Any other
+     * exception keeps clients from sending it, and delays the timer only while a member may run an
+     * older release without that timer; see {@link #validateScheduledPayload}.
      *
      * <p>Unlike a record's constructor, it never runs for a command that is already in the log, so
      * it may read the clock, and a later release may make it stricter. <b>It runs on any thread,
@@ -112,7 +114,12 @@ public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachi
      */
     protected void validateProposed(C command) {}
 
-    /** Accepts a timer's command unless it cannot be decoded or is held back. */
+    /**
+     * Accepts a timer's command unless it cannot be decoded or is held back. If {@link
+     * #validateProposed} refuses it otherwise, the leader warns once, and during a deploy waits for
+     * members that may lack the timer. Override this method to call {@link #validateProposal} if
+     * every refusal should delay the timer, or to accept the command if none should.
+     */
     @Override
     public void validateScheduledPayload(Payload command) {
         C decoded = decode(command);
@@ -120,8 +127,9 @@ public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachi
             validateProposed(decoded);
         } catch (HeldBack early) {
             throw early;
-        } catch (Exception ignored) {
-            // The rule is for clients. Enforcing it here would stop every timer of the group.
+        } catch (Exception refusal) {
+            // Enforcing a rule for clients here would stop every timer of the group.
+            TimerValidation.refusedForClients(refusal);
         }
     }
 

@@ -166,6 +166,8 @@ public interface StateMachine {
      * it finds nothing due</b>, because another command can come first, and it may rarely run
      * twice. One is in flight at a time, so let it handle many deadlines.
      *
+     * <p>A follower calls it only when its leader asks, as it may during a deploy.
+     *
      * <p>No timer runs while this method throws. That is logged, and reported like an overdue
      * timer.
      */

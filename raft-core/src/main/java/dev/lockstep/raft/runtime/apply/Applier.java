@@ -25,10 +25,12 @@ import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.LazyResults;
 import dev.lockstep.raft.spi.RaftMetrics;
+import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -541,6 +543,24 @@ public final class Applier {
                     if (reader != null && isRunning()) {
                         reader.refresh(machine);
                     }
+                });
+    }
+
+    /** Tells {@code then}, on the apply thread, the next scheduled command and the last index. */
+    public void peekSchedule(ObjLongConsumer<@Nullable ScheduledCommand<Payload>> then) {
+        afterAll(
+                () -> {
+                    if (!isRunning() || isObsolete()) {
+                        return;
+                    }
+                    ScheduledCommand<Payload> next;
+                    try {
+                        next = machine.nextScheduledPayload();
+                    } catch (Throwable e) { // as with a query, no state has changed
+                        JvmErrors.rethrowOutOfMemory(e);
+                        next = null;
+                    }
+                    then.accept(next, appliedIndex);
                 });
     }
 

@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.proposal.MemberReleases;
 import dev.lockstep.raft.runtime.request.CommandSizeLimit;
 import java.util.Collections;
 import java.util.Comparator;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Reading is thread-safe. Changes to other hosts' entries are confined to the first core loop.
  */
-public final class CapabilityTable {
+public final class CapabilityTable implements MemberReleases {
     /** Beyond this number, the oldest observation of a host that is not connected is dropped. */
     private static final int MAX_HOSTS = 1024;
 
@@ -212,6 +213,21 @@ public final class CapabilityTable {
             }
         }
         return lowest;
+    }
+
+    @Override
+    public boolean isKnown(NodeId node) {
+        return !of(node).equals(HostCapabilities.NONE);
+    }
+
+    @Override
+    public boolean hasLowerVersion(NodeId node) {
+        return of(node).applicationVersion() < own().applicationVersion();
+    }
+
+    @Override
+    public boolean tellsSchedule(NodeId node) {
+        return of(node).tellsSchedule();
     }
 
     /** Returns the lowest feature level and memory budget of this host and the members. */

@@ -28,6 +28,8 @@ record HostCapabilities(Map<String, String> values) {
 
     private static final String COMMAND_BYTES = SUPPORTS + "command-bytes";
 
+    private static final String SCHEDULE = SUPPORTS + "schedule";
+
     private static final String ZONE = SUPPORTS + "zone";
 
     private static final Pattern WORD = Pattern.compile("[!-<>-~]+");
@@ -59,6 +61,7 @@ record HostCapabilities(Map<String, String> values) {
         all.compute(
                 ReservedAttributes.APPLICATION_VERSION,
                 (key, old) -> ReservedAttributes.get(application.values(), key));
+        all.put(SCHEDULE, "1");
         all.compute(ZONE, (key, old) -> application.zone());
         return in(all);
     }
@@ -95,6 +98,10 @@ record HostCapabilities(Map<String, String> values) {
         Map<String, String> all = new TreeMap<>(values);
         all.compute(COMMANDS, (key, old) -> text.isEmpty() ? null : text);
         return new HostCapabilities(all);
+    }
+
+    boolean tellsSchedule() {
+        return values.containsKey(SCHEDULE);
     }
 
     @Nullable String zone() {

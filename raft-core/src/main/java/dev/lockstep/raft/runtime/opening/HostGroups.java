@@ -244,6 +244,7 @@ public final class HostGroups {
             assignment = placement.assign(group);
             MemberSchemas holdBack = schemas.opened(group, schema, description, codeHash);
             ProposalValidator validator = new ProposalValidator(machine, holdBack);
+            validator.follow(capabilities);
             // Request IDs start at a random value, so that a reply sent to an earlier process
             // matches no request of this one.
             GroupContext context =

@@ -24,6 +24,7 @@ public final class ProposalValidator {
     /** Null if the state machine has no command schema. */
     private final @Nullable HoldBack holdBack;
 
+    private volatile MemberReleases releases = MemberReleases.UNKNOWN;
     private volatile CommandSizeLimit sizeLimit = commandBytes -> null;
 
     public ProposalValidator(StateMachine machine, @Nullable HoldBack holdBack) {
@@ -36,6 +37,11 @@ public final class ProposalValidator {
         sizeLimit = limit;
     }
 
+    /** Sets the source of the members' releases. Called before the replica opens. */
+    public void follow(MemberReleases known) {
+        releases = known;
+    }
+
     /** Returns the failure for a command that is too large, invalid or held back, or null. */
     public @Nullable NotDone refusal(Payload command, RaftOptions options) {
         NotDone tooLarge = aboveLimit(command, options);
@@ -43,9 +49,10 @@ public final class ProposalValidator {
     }
 
     /** Returns the failure for a command that the state machine has scheduled, or null. */
-    public @Nullable NotDone refusalOfScheduled(Payload command, RaftOptions options) {
+    public @Nullable NotDone refusalOfScheduled(
+            Payload command, RaftOptions options, TimerValidation validation) {
         try {
-            machine.validateScheduledPayload(command);
+            validation.run(machine, command);
         } catch (Throwable e) {
             return refusalFor(e);
         }
@@ -183,6 +190,10 @@ public final class ProposalValidator {
             return numbered == null ? null : numbered.command();
         }
         return kind == EntryKind.COMMAND ? payload : null;
+    }
+
+    public MemberReleases releases() {
+        return releases;
     }
 
     public StateMachine machine() {

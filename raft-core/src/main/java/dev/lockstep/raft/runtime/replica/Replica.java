@@ -216,6 +216,7 @@ public final class Replica implements GroupTurn.Owner {
                         replies);
         limitSessions(host.sessionMemory().newShare());
         loader = new EntryLoader(driver, memory, context, store, host.readLoop());
+        TimerGate timers = new TimerGate(driver, context, applier, sender, replies, callers.validator().releases());
         messages =
                 new ReplicaMessages(
                         driver,
@@ -224,6 +225,7 @@ public final class Replica implements GroupTurn.Owner {
                         proposals,
                         reads,
                         admin,
+                        timers,
                         loader,
                         snapshots,
                         logTime,
@@ -243,6 +245,7 @@ public final class Replica implements GroupTurn.Owner {
                                 driver,
                                 proposals,
                                 admin,
+                                timers,
                                 leader -> new LeaderDuties(leader, applier, publisher, autopilot))
                         .duties();
         housekeeping = new Housekeeping(driver, context, sender, logTime, duties, publisher);

@@ -14,6 +14,7 @@ import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.duty.LeaderDuties;
 import dev.lockstep.raft.runtime.duty.Leadership;
 import dev.lockstep.raft.runtime.proposal.Proposal;
+import dev.lockstep.raft.runtime.proposal.TimerValidation;
 import dev.lockstep.raft.runtime.request.Completion;
 import dev.lockstep.raft.runtime.turn.CoreDriver;
 import dev.lockstep.raft.runtime.turn.GroupContext;
@@ -26,6 +27,7 @@ final class ReplicaLeadership implements Leadership {
     private final CoreDriver driver;
     private final ReplicaProposals proposals;
     private final ReplicaAdmin admin;
+    private final TimerGate timers;
     private final LeaderDuties duties;
 
     ReplicaLeadership(
@@ -33,11 +35,13 @@ final class ReplicaLeadership implements Leadership {
             CoreDriver driver,
             ReplicaProposals proposals,
             ReplicaAdmin admin,
+            TimerGate timers,
             Function<Leadership, LeaderDuties> duties) {
         this.context = context;
         this.driver = driver;
         this.proposals = proposals;
         this.admin = admin;
+        this.timers = timers;
         this.duties = duties.apply(this);
     }
 
@@ -113,7 +117,15 @@ final class ReplicaLeadership implements Leadership {
 
     @Override
     public @Nullable NotDone proposeCommand(Payload command, Completion completion) {
-        NotDone refusal = proposals.refusalOf(command);
+        TimerValidation validation = new TimerValidation();
+        NotDone refusal = proposals.refusalOf(command, validation);
+        if (refusal == null) {
+            refusal = timers.refusal(command, validation);
+            if (refusal != null && timers.hasJustAsked()) {
+                completion.notDone(refusal); // retried like a refusal, but not reported
+                return null;
+            }
+        }
         if (refusal == null) {
             proposals.proposeOwn(
                     new Proposal(

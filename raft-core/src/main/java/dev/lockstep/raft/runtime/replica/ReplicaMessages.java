@@ -47,6 +47,7 @@ final class ReplicaMessages {
     private final ReplicaProposals proposals;
     private final ReplicaReads reads;
     private final ReplicaAdmin admin;
+    private final TimerGate timers;
     private final EntryLoader loader;
     private final ReplicaSnapshots snapshots;
     private final LogClockSync logTime;
@@ -68,6 +69,7 @@ final class ReplicaMessages {
             ReplicaProposals proposals,
             ReplicaReads reads,
             ReplicaAdmin admin,
+            TimerGate timers,
             EntryLoader loader,
             ReplicaSnapshots snapshots,
             LogClockSync logTime,
@@ -80,6 +82,7 @@ final class ReplicaMessages {
         this.sender = sender;
         this.reads = reads;
         this.admin = admin;
+        this.timers = timers;
         this.loader = loader;
         this.proposals = proposals;
         this.snapshots = snapshots;
@@ -139,7 +142,10 @@ final class ReplicaMessages {
             deliver(from, message);
             onForward(from, forward);
         } else if (message instanceof ProposalReply reply) {
-            if (proposals.awaits(reply) || !(admin.onReply(from, reply) || reads.onReply(reply))) {
+            if (proposals.awaits(reply)
+                    || !(admin.onReply(from, reply)
+                            || reads.onReply(reply)
+                            || timers.onReply(from, reply))) {
                 proposals.onReply(from, reply);
             }
         } else if (message instanceof AppendEntries append && throttle.drops(from, append)) {
@@ -160,7 +166,11 @@ final class ReplicaMessages {
         } else if (message instanceof CheckState check) {
             admin.onCheckState(from, check);
         } else if (message instanceof CheckCommands check) {
-            proposals.onCheckCommands(from, check);
+            if (check.commands().isEmpty()) {
+                timers.onQuestion(from, check.id());
+            } else {
+                proposals.onCheckCommands(from, check);
+            }
         } else if (message instanceof RequestLogTime request) {
             if (!driver.isStopped()) {
                 logTime.onRequest(from, request);

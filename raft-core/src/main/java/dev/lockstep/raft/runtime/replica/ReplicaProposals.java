@@ -22,6 +22,7 @@ import dev.lockstep.raft.runtime.proposal.ProposalGate;
 import dev.lockstep.raft.runtime.proposal.ProposalMemory;
 import dev.lockstep.raft.runtime.proposal.ProposalValidator;
 import dev.lockstep.raft.runtime.proposal.ReplyGrace;
+import dev.lockstep.raft.runtime.proposal.TimerValidation;
 import dev.lockstep.raft.runtime.proposal.TrialDecoding;
 import dev.lockstep.raft.runtime.queue.ResultSize;
 import dev.lockstep.raft.runtime.request.RefusalCauses;
@@ -133,8 +134,9 @@ public final class ReplicaProposals {
     }
 
     /** Returns and counts the refusal of a scheduled command, or returns null. */
-    @Nullable NotDone refusalOf(Payload command) {
-        return context.counted(validator.refusalOfScheduled(command, context.options()));
+    @Nullable NotDone refusalOf(Payload command, TimerValidation validation) {
+        return context.counted(
+                validator.refusalOfScheduled(command, context.options(), validation));
     }
 
     // ---- messages from peers ----

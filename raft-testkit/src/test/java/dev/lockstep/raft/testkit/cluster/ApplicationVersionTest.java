@@ -57,7 +57,7 @@ class ApplicationVersionTest {
     private int boots;
 
     /** Answers no request for attributes, like release 0.1. */
-    private record SilentTransport(Transport carrier) implements Transport {
+    record SilentTransport(Transport carrier) implements Transport {
         @Override
         public void start(HostIdentity identity, Peers peers, Receiver receiver)
                 throws IOException {
