@@ -57,6 +57,8 @@ import java.time.Duration;
  * @param electionPriority the preference for this replica as leader, from 0 to 100. Default: 100
  * @param snapshotCompression whether snapshot transfers are compressed between replicas that both
  *     enable it. Default: {@code false}
+ * @param compareStateOnOpen whether states are also compared when a replica opens. Default: {@code
+ *     true}. Since 0.6
  */
 public record RaftOptions(
         Duration electionTimeout,
@@ -86,7 +88,8 @@ public record RaftOptions(
         int clockDriftPpm,
         Duration sleepAfter,
         int electionPriority,
-        boolean snapshotCompression) {
+        boolean snapshotCompression,
+        boolean compareStateOnOpen) {
     /**
      * The value of {@code snapshotBytes} that scales the interval with the state. A snapshot is due
      * after at least 64 MiB of log, once the commands add up to the size of the last snapshot. The
@@ -187,6 +190,68 @@ public record RaftOptions(
                 sleepAfter,
                 electionPriority,
                 false);
+    }
+
+    /** Creates options that compare the state on opening. Prefer {@link #with}. */
+    public RaftOptions(
+            Duration electionTimeout,
+            Duration heartbeatInterval,
+            Duration proposalTimeout,
+            int maxPayloadBytes,
+            int maxAppendBytes,
+            int maxInflightMessages,
+            int maxInflightBytes,
+            int maxUncommittedBytes,
+            int maxUnappliedBytes,
+            int maxApplyingBytes,
+            int cacheBytes,
+            int hostCacheBytes,
+            int maxPendingBytes,
+            int hostPendingBytes,
+            int snapshotBytes,
+            int snapshotEntries,
+            int keptLogBytes,
+            int snapshotChunkBytes,
+            boolean snapshotsFromFollowers,
+            Duration sessionTimeout,
+            int maxSessions,
+            int maxSessionAnswers,
+            int compareStateEvery,
+            boolean leaseReads,
+            int clockDriftPpm,
+            Duration sleepAfter,
+            int electionPriority,
+            boolean snapshotCompression) {
+        this(
+                electionTimeout,
+                heartbeatInterval,
+                proposalTimeout,
+                maxPayloadBytes,
+                maxAppendBytes,
+                maxInflightMessages,
+                maxInflightBytes,
+                maxUncommittedBytes,
+                maxUnappliedBytes,
+                maxApplyingBytes,
+                cacheBytes,
+                hostCacheBytes,
+                maxPendingBytes,
+                hostPendingBytes,
+                snapshotBytes,
+                snapshotEntries,
+                keptLogBytes,
+                snapshotChunkBytes,
+                snapshotsFromFollowers,
+                sessionTimeout,
+                maxSessions,
+                maxSessionAnswers,
+                compareStateEvery,
+                leaseReads,
+                clockDriftPpm,
+                sleepAfter,
+                electionPriority,
+                snapshotCompression,
+                true);
     }
 
     public RaftOptions {
@@ -308,6 +373,7 @@ public record RaftOptions(
         private Duration sleepAfter;
         private int electionPriority;
         private boolean snapshotCompression;
+        private boolean compareStateOnOpen;
 
         private Builder(RaftOptions from) {
             electionTimeout = from.electionTimeout;
@@ -338,6 +404,7 @@ public record RaftOptions(
             sleepAfter = from.sleepAfter;
             electionPriority = from.electionPriority;
             snapshotCompression = from.snapshotCompression;
+            compareStateOnOpen = from.compareStateOnOpen;
         }
 
         /**
@@ -549,6 +616,19 @@ public record RaftOptions(
         }
 
         /**
+         * Sets whether states are also compared when a replica opens. If not, this replica is ready
+         * without a comparison, and offers no {@code stateHash} when another one opens. A deploy
+         * that changes a command's effect then <b>does not stop at its first host</b>. Default:
+         * {@code true}.
+         *
+         * @since 0.6
+         */
+        public Builder compareStateOnOpen(boolean value) {
+            compareStateOnOpen = value;
+            return this;
+        }
+
+        /**
          * Sets whether leader leases are enabled for {@code ReadLevel.LEASE}. Followers then
          * promise not to vote for an election timeout after each heartbeat. Leases rely on {@code
          * clockDriftPpm}, and are <b>unsafe if a host can be suspended with its monotonic clock
@@ -624,7 +704,8 @@ public record RaftOptions(
                     clockDriftPpm,
                     sleepAfter,
                     electionPriority,
-                    snapshotCompression);
+                    snapshotCompression,
+                    compareStateOnOpen);
         }
     }
 }

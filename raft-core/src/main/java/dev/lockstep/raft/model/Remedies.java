@@ -23,7 +23,7 @@ final class Remedies {
             case "SNAPSHOT_FAILED" ->
                     "Check free space and the state machine's snapshot code, then run 'lockstep snapshot'. The log grows until a snapshot succeeds.";
             case "STATES_DIFFER" ->
-                    "Look for nondeterminism or different code versions in the state machine. Keep every directory until you know which replica is right.";
+                    "Look for nondeterminism or different code versions in the state machine, or a changed stateHash without a new stateHashVersion. Keep every directory until you know which replica is right.";
             case "LOOP_STALLED" ->
                     "Find the blocked thread's stack in the log. Check the disk, and move blocking work out of listeners, callbacks and the state machine.";
             default ->
@@ -65,7 +65,7 @@ final class Remedies {
             case STORAGE_FAILED ->
                     "Repair or mount the disk, and restart the node. If errors persist and the groups serve without this node, replace the node.";
             case STATE_DIVERGED ->
-                    "Look for nondeterminism, different code versions or faulty memory, then run 'lockstep reset NODE --group GROUP'. A restart is not enough.";
+                    "Look for nondeterminism, different code versions, a changed stateHash without a new stateHashVersion, or faulty memory, then run 'lockstep reset NODE --group GROUP'. A restart is not enough.";
             case STATE_MISMATCH ->
                     "Open the group with the store that belongs to this directory, or run 'lockstep reset NODE --group GROUP'.";
             case STATE_MACHINE_FAILED ->

@@ -8,8 +8,9 @@ package dev.lockstep.raft.model;
  * @param sessions the hash of the client sessions and their retained responses
  * @param offered whether the state machine provides a hash
  * @param machine the state machine's hash, or 0 if it provides none
- * @param scheme the scheme of the state machine's {@code StateHasher}, or 0 if that was not run
- * @param schemeHash its result, which takes the place of {@code machine}
+ * @param scheme the scheme of the state machine's {@code StateHasher} or one derived from its
+ *     {@code stateHashVersion}, or 0 if neither applies
+ * @param schemeHash the hash of that scheme, which takes the place of {@code machine}
  */
 public record StateHash(
         long index,
@@ -27,7 +28,7 @@ public record StateHash(
         /** The hash of the applied entries. */
         LOG,
         /**
-         * The hash of the session table, which counts as 0 beside that of a {@code StateHasher}. A
+         * The hash of the session table, which counts as 0 beside a hash with a scheme. A
          * difference is only logged, because a release may word a retained result differently.
          */
         SESSIONS,

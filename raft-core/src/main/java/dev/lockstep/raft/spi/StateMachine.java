@@ -135,14 +135,28 @@ public interface StateMachine {
 
     /**
      * Returns a hash of the state for divergence detection, or an empty value (the default) if
-     * there is none. Called on the apply thread every {@code compareStateEvery} entries. A replica
-     * whose hash differs from a majority's halts.
+     * there is none. Called on the apply thread when a replica opens, and every {@code
+     * compareStateEvery} entries. A replica whose hash differs from a majority's halts, so a
+     * release that computes the hash differently must raise {@link #stateHashVersion}.
      *
      * <p>Replicas that have applied the same commands must return the same hash. It must not depend
      * on hash table iteration order, object identity, or anything else that varies between
      * processes.
      */
     default OptionalLong stateHash() {
+        return OptionalLong.empty();
+    }
+
+    /**
+     * Returns the version of the way in which {@link #stateHash} is computed, or an empty value
+     * (the default), which counts as 0. Only replicas with the same version are compared. Raise it
+     * in a release that gives the same state another hash, for example by covering a new field.
+     * That release's deploy does not stop if it also changes a command's effect. The version must
+     * be constant. A wrapper around another state machine must forward this method.
+     *
+     * @since 0.6
+     */
+    default OptionalLong stateHashVersion() {
         return OptionalLong.empty();
     }
 

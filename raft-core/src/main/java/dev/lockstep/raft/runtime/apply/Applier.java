@@ -29,6 +29,7 @@ import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
@@ -52,6 +53,9 @@ public final class Applier {
 
     /** An entry, or a run, is fast below this time. */
     private static final long FAST_NANOS = 50_000;
+
+    /** Keeps the schemes of versions apart from those of hashers. It never changes. */
+    private static final long VERSION_SCHEME = 0x6861_7368L << 32;
 
     private final GroupId group;
     private final GroupLogger log;
@@ -85,6 +89,8 @@ public final class Applier {
 
     /** Null unless the state machine has a hasher. */
     private @Nullable StateHashing hashing;
+
+    private boolean comparesOnOpen = true;
 
     /** The commands that have reached the state machine since the clock was last read. */
     private int untimedCommands;
@@ -171,6 +177,11 @@ public final class Applier {
     /** Sets what runs the state machine's hasher. Called before the first entry. */
     public void hashWith(StateHashing hashing) {
         this.hashing = hashing;
+    }
+
+    /** Sets whether a replica that opens gets this one's hash. Called before the first entry. */
+    public void compareOnOpen(boolean compares) {
+        comparesOnOpen = compares;
     }
 
     /** Returns what runs the state machine's hasher, or null if it has none. */
@@ -326,8 +337,10 @@ public final class Applier {
                 ComparisonKind kind = ComparisonKind.of(entry.payload());
                 if (hashing != null && kind != ComparisonKind.BY_INDEX) {
                     hashing.request(kind == ComparisonKind.URGENT);
+                } else if (kind == ComparisonKind.URGENT && !comparesOnOpen) {
+                    listener.hashed(state.hash(OptionalLong.empty()));
                 } else {
-                    listener.hashed(state.hash(machine.stateHash()));
+                    listener.hashed(versionedHash());
                 }
             }
         } catch (Throwable e) {
@@ -341,6 +354,16 @@ public final class Applier {
             collector.flushTo(events);
         }
         return result;
+    }
+
+    /** Reports a hash with a version under a scheme, which hosts of 0.4 and 0.5 keep apart too. */
+    private StateHash versionedHash() {
+        OptionalLong hash = machine.stateHash();
+        long version = hash.isPresent() ? machine.stateHashVersion().orElse(0) : 0;
+        return version == 0
+                ? state.hash(hash)
+                : state.hash(OptionalLong.empty())
+                        .withScheme(VERSION_SCHEME + version, hash.getAsLong());
     }
 
     private Payload runMachine(Batch batch, Entry entry, Payload command) {

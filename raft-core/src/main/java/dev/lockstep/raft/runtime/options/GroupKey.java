@@ -130,6 +130,10 @@ public record GroupKey(
                             "compare-state-every",
                             o -> String.valueOf(o.compareStateEvery()),
                             (b, v) -> b.compareStateEvery(integer(v))),
+                    fixed(
+                            "compare-state-on-open",
+                            o -> String.valueOf(o.compareStateOnOpen()),
+                            (b, v) -> b.compareStateOnOpen(bool(v))),
                     changeable(
                             "lease-reads",
                             o -> String.valueOf(o.leaseReads()),

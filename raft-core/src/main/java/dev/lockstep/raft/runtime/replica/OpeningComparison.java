@@ -124,7 +124,7 @@ final class OpeningComparison {
         context.view()
                 .comparisonWait(
                         differs
-                                ? "has a state that differs from the other replicas'; roll this host back, or reset this replica with 'lockstep reset NODE --group GROUP'"
+                                ? "has a state that differs from the other replicas'; roll this host back, or reset this replica with 'lockstep reset NODE --group GROUP'. A release that only computes stateHash differently must raise stateHashVersion, or be deployed with compare-state-on-open=false"
                                 : "waits for its state to be compared with the other replicas'");
         pauseNanos =
                 Math.min(

@@ -216,7 +216,9 @@ public final class Replica implements GroupTurn.Owner {
                         replies);
         limitSessions(host.sessionMemory().newShare());
         loader = new EntryLoader(driver, memory, context, store, host.readLoop());
-        TimerGate timers = new TimerGate(driver, context, applier, sender, replies, callers.validator().releases());
+        TimerGate timers =
+                new TimerGate(
+                        driver, context, applier, sender, replies, callers.validator().releases());
         messages =
                 new ReplicaMessages(
                         driver,
@@ -233,6 +235,7 @@ public final class Replica implements GroupTurn.Owner {
                         meter);
         writes = new ReplicaLogWrites(group, driver, messages, turn);
         hashWith(machine.stateHasher(), snapshotLoop);
+        applier.compareOnOpen(options.compareStateOnOpen());
         AutopilotRules rules = host.autopilot();
         AutopilotPolicy autopilot =
                 rules == null

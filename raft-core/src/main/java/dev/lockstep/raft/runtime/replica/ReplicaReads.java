@@ -203,6 +203,7 @@ public final class ReplicaReads {
     private void runUncompared(List<PendingRead<?>> ready, long submittedIndex) {
         if (comparison == null && ready.stream().anyMatch(PendingRead::reportsReadiness)) {
             isUncompared = core.hasCommands() && driver.options().compareStateEvery() > 0;
+            isUncompared &= driver.options().compareStateOnOpen();
             comparison =
                     isUncompared
                             ? new OpeningComparison(driver, context, admin, applier, submittedIndex)

@@ -78,7 +78,14 @@ final class StateDifference {
     private static boolean isSameRelease(
             ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second) {
         return first.machine().getClass().equals(second.machine().getClass())
-                && scheme(first) == scheme(second);
+                && scheme(first) == scheme(second)
+                && haveSameHashVersion(first, second);
+    }
+
+    private static boolean haveSameHashVersion(
+            ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second) {
+        return first.machine().stateHashVersion().orElse(0)
+                == second.machine().stateHashVersion().orElse(0);
     }
 
     private static long scheme(ReplayedReplica<?, ?> replica) {
@@ -115,7 +122,7 @@ final class StateDifference {
         } else {
             OptionalLong one = first.machine().stateHash();
             OptionalLong other = second.machine().stateHash();
-            if (one.isEmpty() || other.isEmpty()) {
+            if (one.isEmpty() || other.isEmpty() || !haveSameHashVersion(first, second)) {
                 return ofContents(first, second);
             }
             equal = one.equals(other);

@@ -32,6 +32,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.Stream;
@@ -378,6 +379,40 @@ class ReplayTest {
                         .isInstanceOf(ReplayException.class)
                         .hasMessageContaining("command " + poison);
             }
+        }
+    }
+
+    @Test
+    void hashesOfDifferentVersionsAreNotCompared() throws Exception {
+        class Hashed extends Sum {
+            private final int version;
+
+            Hashed(int version, long factor) {
+                super(number -> factor * number);
+                this.version = version;
+            }
+
+            @Override
+            public OptionalLong stateHash() {
+                return OptionalLong.of(sum + version);
+            }
+
+            @Override
+            public OptionalLong stateHashVersion() {
+                return OptionalLong.of(version);
+            }
+        }
+        try (RaftHost host = alone(KEEP_LOG)) {
+            add(host.open("g", new Sum()), 5);
+        }
+        Replay.Builder data = Replay.of(root.resolve("n1"), "g");
+        try (var old = data.open(() -> new Hashed(0, 1), CODECS);
+                var next = data.open(() -> new Hashed(1, 1), CODECS)) {
+            assertThat(old.firstDifference(next)).isEmpty();
+        }
+        try (var old = data.open(() -> new Hashed(0, 1), CODECS);
+                var wrong = data.open(() -> new Hashed(1, 2), CODECS)) {
+            assertThat(old.firstDifference(wrong).orElseThrow().kind()).isEqualTo(Kind.STATE);
         }
     }
 

@@ -41,6 +41,11 @@ public abstract class ForwardingMachine implements StateMachine {
     }
 
     @Override
+    public OptionalLong stateHashVersion() {
+        return delegate().stateHashVersion();
+    }
+
+    @Override
     public void validateProposal(Payload command) {
         delegate().validateProposal(command);
     }
