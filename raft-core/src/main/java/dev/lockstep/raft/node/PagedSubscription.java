@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.request.DerivedCall;
+import dev.lockstep.raft.runtime.subscription.OpenSubscription;
 import java.lang.ref.Reference;
 import java.lang.ref.SoftReference;
 import java.util.Objects;
@@ -32,6 +33,7 @@ final class PagedSubscription implements Subscription {
     private final String prefix;
     private final Executor executor;
     private final Consumer<EventBatch> subscriber;
+    private final OpenSubscription open;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
     /** Turns recursion into a loop when pages are ready and the executor runs tasks inline. */
@@ -52,6 +54,7 @@ final class PagedSubscription implements Subscription {
         this.index = index;
         this.executor = Objects.requireNonNull(executor, "executor");
         this.subscriber = Objects.requireNonNull(subscriber, "subscriber");
+        open = new OpenSubscription();
     }
 
     static Subscription start(
@@ -82,6 +85,7 @@ final class PagedSubscription implements Subscription {
                 pinned.nextEvents(prefix, EventPage.NOW)
                         .thenApply(now -> pinned.subscribe(prefix, now.throughIndex(), subscriber));
         CompletableFuture<Subscription> result = started.newIncompleteFuture();
+        OpenSubscription starting = new OpenSubscription();
         DerivedCall.whenComplete(
                 started,
                 result,
@@ -96,6 +100,7 @@ final class PagedSubscription implements Subscription {
         CompletableFuture<?> unused =
                 result.whenComplete(
                         (subscription, error) -> {
+                            starting.end();
                             if (error != null) {
                                 CompletableFuture<?> unusedClose =
                                         started.thenAccept(Subscription::close);
@@ -194,6 +199,7 @@ final class PagedSubscription implements Subscription {
                         : error;
         boolean observed = ended.getNumberOfDependents() > 0;
         ended.completeExceptionally(cause);
+        open.end();
         if (!observed
                 && !(cause instanceof NotDone notDone
                         && notDone.reason() == NotDone.Reason.CLOSED)) {
@@ -221,6 +227,7 @@ final class PagedSubscription implements Subscription {
     @Override
     public void close() {
         closed = true;
+        open.end();
         CompletableFuture<EventPage> next = pending;
         if (next != null) {
             next.cancel(false);

@@ -137,6 +137,10 @@ class KeepAliveTest {
                                 assertThat(work.find()).isPresent();
                                 candidate.close();
                                 await().until(() -> work.find().isEmpty());
+                                var events = first.group().subscribeFromNow("x", batch -> {});
+                                assertThat(work.find()).contains("a subscription");
+                                events.join().close();
+                                await().until(() -> work.find().isEmpty());
                             }
                         });
     }
