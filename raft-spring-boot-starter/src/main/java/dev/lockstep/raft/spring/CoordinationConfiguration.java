@@ -1,5 +1,6 @@
 package dev.lockstep.raft.spring;
 
+import dev.lockstep.raft.coordination.CallbackOverlap;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.metrics.micrometer.MicrometerMetrics;
 import dev.lockstep.raft.metrics.micrometer.MicrometerTracing;
@@ -51,6 +52,8 @@ final class CoordinationConfiguration {
         duration(binder, "lockstep.coordination.max-hold-time").ifBound(builder::maxHoldTime);
         binder.bind("lockstep.coordination.release-locks-of-ended-threads", Boolean.class)
                 .ifBound(builder::releaseLocksOfEndedThreads);
+        binder.bind("lockstep.coordination.callback-overlap", CallbackOverlap.class)
+                .ifBound(builder::callbackOverlap);
         tracing.ifUnique(builder::tracer);
         if (host.isEmpty()) {
             registries.ifUnique(

@@ -34,6 +34,7 @@ final class EnvironmentSettings {
                     "coordination.client-name",
                     "coordination.stale-after",
                     "coordination.max-hold-time",
+                    "coordination.callback-overlap",
                     "coordination.release-locks-of-ended-threads",
                     "coordination.lease-ttl");
 

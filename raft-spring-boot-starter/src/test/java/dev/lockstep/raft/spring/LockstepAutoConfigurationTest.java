@@ -1,5 +1,6 @@
 package dev.lockstep.raft.spring;
 
+import java.util.concurrent.CompletableFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -389,6 +390,27 @@ class LockstepAutoConfigurationTest {
                             FencedLock lock = context.getBean(Coordination.class).lock("a");
                             assertThat(lock.acquireAsync().join().lost())
                                     .succeedsWithin(Duration.ofMinutes(1));
+                        });
+    }
+
+    @Test
+    void blockedCallbackIsPassedEarlyIfSoConfigured() {
+        single().withPropertyValues("lockstep.coordination.callback-overlap=when-slow")
+                .run(
+                        context -> {
+                            var map = context.getBean(Coordination.class).map("m");
+                            CompletableFuture<Void> first = new CompletableFuture<>();
+                            CompletableFuture<Void> second = new CompletableFuture<>();
+                            map.observe(
+                                    "",
+                                    listing -> {
+                                        first.complete(null);
+                                        second.join();
+                                    });
+                            first.join();
+                            map.observe("", listing -> second.complete(null));
+                            // By default a callback counts as hanging only after 10 s.
+                            assertThat(second).succeedsWithin(Duration.ofSeconds(9));
                         });
     }
 }

@@ -64,7 +64,7 @@ final class MetadataGenerator {
     private static String type(String value, String meaning) {
         if (meaning.startsWith("List of")) {
             return "java.util.List<java.lang.String>";
-        } else if (value.matches("true|false")) {
+        } else if (value.matches("true|false") || meaning.startsWith("Whether")) {
             return "java.lang.Boolean";
         } else if (value.matches("\\d+(ms|s|m|h)")) {
             return "java.time.Duration";
