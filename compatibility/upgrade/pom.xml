@@ -18,8 +18,9 @@
         <lockstep.first-release>b7d4f7bca62fde3ffb22ab6492bdccc585b32d3b</lockstep.first-release>
         <lockstep.second-release>4209f61bc6ca237453455b79a8e082df764d04f2</lockstep.second-release>
         <lockstep.third-release>bdf820fb35c6898de11dfbafb7d292e2e34d5271</lockstep.third-release>
+        <lockstep.fourth-release>ad471f866dbf026047f01997c595489bdcecf2c2</lockstep.fourth-release>
         <!-- The latest release. The harness also upgrades from it. -->
-        <lockstep.released>ad471f866dbf026047f01997c595489bdcecf2c2</lockstep.released>
+        <lockstep.released>0aaed622460c534b0da6d1f39c14395ddf24a4b2</lockstep.released>
         <!-- Whole clusters of processes, which have deadlines to keep. -->
         <lockstep.forks>2</lockstep.forks>
         <!-- Test dependencies only: japicmp's own libraries need not converge. -->
@@ -43,6 +44,18 @@
         <dependency>
             <groupId>dev.lockstep</groupId>
             <artifactId>example-kv</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>example-bank</artifactId>
+            <version>${project.version}</version>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>org.yaml</groupId>
+            <artifactId>snakeyaml</artifactId>
+            <version>${snakeyaml.version}</version>
             <scope>test</scope>
         </dependency>
         <dependency>
@@ -107,6 +120,7 @@
                         <lockstep.first-release>${lockstep.first-release}</lockstep.first-release>
                         <lockstep.second-release>${lockstep.second-release}</lockstep.second-release>
                         <lockstep.third-release>${lockstep.third-release}</lockstep.third-release>
+                        <lockstep.fourth-release>${lockstep.fourth-release}</lockstep.fourth-release>
                         <lockstep.released>${lockstep.released}</lockstep.released>
                         <maven.home>${maven.home}</maven.home>
                         <maven.repo.local>${settings.localRepository}</maven.repo.local>

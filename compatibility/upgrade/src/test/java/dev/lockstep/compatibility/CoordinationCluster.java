@@ -133,7 +133,8 @@ final class CoordinationCluster implements AutoCloseable {
         }
     }
 
-    private void openProxies() throws IOException {
+    /** Ends an isolation without waiting for the host. */
+    void openProxies() throws IOException {
         for (String node : proxies.keySet()) {
             if (hosts.containsKey(node)) {
                 proxies(node).peer().listen();
@@ -192,8 +193,12 @@ final class CoordinationCluster implements AutoCloseable {
         Version.lockstep(words);
     }
 
-    /** Runs a release's {@code lockstep} command and requires it to succeed. */
+    /** Runs any version's {@code lockstep} command and requires it to succeed. */
     void lockstep(Version version, String... arguments) throws IOException, InterruptedException {
+        if (version.equals(Version.current())) {
+            lockstep(arguments);
+            return;
+        }
         List<String> words = new ArrayList<>(endpoints());
         words.addAll(List.of(arguments));
         version.run(Version.COMMAND, words.toArray());
@@ -221,14 +226,22 @@ final class CoordinationCluster implements AutoCloseable {
     void awaitInstalledSnapshots(String node, int groups) throws InterruptedException {
         poll(
                 () -> node + " did not install a snapshot of each group",
-                () ->
-                        get(node, "/metrics")
-                                        .body()
-                                        .lines()
-                                        .filter(line -> line.contains("event=\"installed\""))
-                                        .filter(line -> !line.endsWith(" 0.0"))
-                                        .count()
-                                == groups);
+                () -> installations(node).count() == groups);
+    }
+
+    void awaitInstalledSnapshot(String node, String group) throws InterruptedException {
+        poll(
+                () -> node + " did not install a snapshot of " + group,
+                () -> installations(node).anyMatch(line -> line.contains("\"" + group + "\"")));
+    }
+
+    /** Returns a line of metrics for each group of which this process has installed a snapshot. */
+    private Stream<String> installations(String node) throws InterruptedException {
+        return get(node, "/metrics")
+                .body()
+                .lines()
+                .filter(line -> line.contains("event=\"installed\""))
+                .filter(line -> !line.endsWith(" 0.0"));
     }
 
     /** Waits for a condition that sends requests, which would slow a starting host if frequent. */
@@ -289,7 +302,7 @@ final class CoordinationCluster implements AutoCloseable {
     private Program launch(Version version, String role, String main, Object... arguments)
             throws IOException {
         Path log = directory.resolve(programs.size() + "-" + role + ".log");
-        Program program = new Program(version.command(main, arguments), log);
+        Program program = version.start(log, main, arguments);
         programs.add(program);
         return program;
     }

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 /** Extracts names from reference pages and help texts. */
 final class Names {
     /** The releases whose names are compared. */
-    static final List<Release> RELEASES = List.of(Release.THIRD, Release.FOURTH);
+    static final List<Release> RELEASES = List.of(Release.THIRD, Release.FOURTH, Release.FIFTH);
 
     private Names() {}
 

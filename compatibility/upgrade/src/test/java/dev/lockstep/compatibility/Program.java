@@ -16,11 +16,13 @@ final class Program implements AutoCloseable {
     /** The prefix that tells a program's replies from its log lines. */
     static final String REPLY = "reply: ";
 
+    private final List<String> command;
     private final Process process;
     private final Path output;
     private int replies;
 
     Program(List<String> command, Path output) throws IOException {
+        this.command = command;
         this.output = output;
         process =
                 new ProcessBuilder(command)
@@ -33,14 +35,18 @@ final class Program implements AutoCloseable {
     static String run(List<String> command) throws IOException, InterruptedException {
         Path output = Files.createTempFile(Path.of("target"), "command", ".log");
         try (Program program = new Program(command, output)) {
-            Process process = program.process;
-            process.getOutputStream().close();
-            boolean succeeded = process.waitFor(10, TimeUnit.MINUTES) && process.exitValue() == 0;
-            assertThat(succeeded).as("%s printed:%n%s", command, program.output()).isTrue();
+            program.finish();
             return program.output();
         } finally {
             Files.delete(output);
         }
+    }
+
+    /** Closes the program's input, and requires it to succeed. */
+    void finish() throws IOException, InterruptedException {
+        process.getOutputStream().close();
+        boolean succeeded = process.waitFor(10, TimeUnit.MINUTES) && process.exitValue() == 0;
+        assertThat(succeeded).as("%s printed:%n%s", command, output()).isTrue();
     }
 
     /** Sends a line and waits for the reply. */
@@ -68,6 +74,16 @@ final class Program implements AutoCloseable {
                     }
                     assertThat(wasAlive).as("the program exited:%n%s", text).isTrue();
                     return null;
+                });
+    }
+
+    /** Waits until a number of lines contain a text. */
+    void awaitLines(String text, int count) throws InterruptedException {
+        Await.until(
+                () -> "fewer than " + count + " lines have '" + text + "':\n" + output(),
+                () -> {
+                    assertThat(process.isAlive()).as("the program exited:%n%s", output()).isTrue();
+                    return output().lines().filter(line -> line.contains(text)).count() >= count;
                 });
     }
 

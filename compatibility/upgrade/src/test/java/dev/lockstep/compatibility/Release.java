@@ -5,6 +5,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -13,7 +14,8 @@ enum Release {
     FIRST("lockstep.first-release"),
     SECOND("lockstep.second-release"),
     THIRD("lockstep.third-release"),
-    FOURTH("lockstep.released");
+    FOURTH("lockstep.fourth-release"),
+    FIFTH("lockstep.released");
 
     private final String property;
 
@@ -23,13 +25,30 @@ enum Release {
 
     /**
      * Returns the release's jars, and this version's Jackson, which the KV server does not bring.
+     * From release 0.5 on they include the bank example, which brings that release's RocksDB.
      */
     Version version() throws IOException, InterruptedException {
-        try (Stream<Path> jars = Files.list(build().resolve("lib"))) {
-            Stream<Path> jackson =
-                    Version.current().jars().stream()
-                            .filter(jar -> jar.getFileName().toString().startsWith("jackson-"));
-            return new Version(Stream.concat(jars.sorted(), jackson).toList());
+        Path directory = build();
+        List<Path> jars = new ArrayList<>(jarsIn(directory.resolve("lib")));
+        if (compareTo(FIFTH) >= 0) {
+            Path bank = directory.resolve("source/examples/bank/target");
+            jars.addAll(jarsIn(bank));
+            jarsIn(bank.resolve("lib")).stream()
+                    .filter(
+                            jar ->
+                                    Files.notExists(
+                                            directory.resolve("lib").resolve(jar.getFileName())))
+                    .forEach(jars::add);
+        }
+        Version.current().jars().stream()
+                .filter(jar -> jar.getFileName().toString().startsWith("jackson-"))
+                .forEach(jars::add);
+        return new Version(List.copyOf(jars));
+    }
+
+    private static List<Path> jarsIn(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.filter(file -> file.toString().endsWith(".jar")).sorted().toList();
         }
     }
 

@@ -21,6 +21,8 @@ record Version(List<Path> jars, boolean isMixed) {
     /** The main class of the {@code lockstep} command. */
     static final String COMMAND = "dev.lockstep.raft.cli.Main";
 
+    static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+
     Version(List<Path> jars) {
         this(jars, false);
     }
@@ -58,11 +60,11 @@ record Version(List<Path> jars, boolean isMixed) {
     }
 
     /** Returns the command that runs a class of this version, or of these tests on it. */
-    List<String> command(String main, Object... arguments) {
+    List<String> command(List<String> options, String main, Object... arguments) {
         List<String> words = new ArrayList<>();
-        words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        words.addAll(List.of("-ea", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
-        words.addAll(jvmOptions());
+        words.addAll(
+                List.of(JAVA, "-ea", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
+        words.addAll(options);
         words.addAll(
                 List.of(
                         "-cp",
@@ -72,20 +74,38 @@ record Version(List<Path> jars, boolean isMixed) {
         return words;
     }
 
-    private String classPath() {
+    /**
+     * Starts a class, with its temporary files beside its output. A killed process leaves RocksDB's
+     * library there.
+     */
+    Program start(Path output, String main, Object... arguments) throws IOException {
+        List<String> options = new ArrayList<>(jvmOptions());
+        options.add("-Djava.io.tmpdir=" + output.getParent());
+        return new Program(command(options, main, arguments), output);
+    }
+
+    String classPath() {
         return jars.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
     }
 
     /** Verifying bytecode takes a fifth of a start, and can fail only if versions are mixed. */
     private List<String> jvmOptions() {
-        return isMixed
-                ? List.of()
-                : List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote");
+        if (isMixed) {
+            return List.of();
+        }
+        try {
+            return List.of(
+                    "-XX:+UnlockDiagnosticVMOptions",
+                    "-XX:-BytecodeVerificationRemote",
+                    "-XX:SharedArchiveFile=" + ClassArchive.of(this));
+        } catch (IOException | InterruptedException e) {
+            throw new AssertionError("could not archive the classes of " + jars, e);
+        }
     }
 
     /** Runs a class that must succeed, and returns its output. */
     String run(String main, Object... arguments) throws IOException, InterruptedException {
-        return Program.run(command(main, arguments));
+        return Program.run(command(jvmOptions(), main, arguments));
     }
 
     void storageTool(Object... arguments) throws IOException, InterruptedException {
