@@ -9,11 +9,17 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 
-/** A class data sharing archive of each version, which halves the CPU time of starting a JVM. */
+/** A class data sharing archive of a version, which halves the CPU time of starting a JVM. */
 final class ClassArchive {
     private static final Path DIRECTORY = Path.of("target", "class-archives").toAbsolutePath();
 
     private ClassArchive() {}
+
+    /** Before release 0.5, too few of the listed classes exist to repay an archive's creation. */
+    static boolean suits(Version version) {
+        return version.jars().stream()
+                .anyMatch(jar -> jar.getFileName().toString().startsWith("raft-rocksdb-"));
+    }
 
     /** Returns a version's archive, and creates it if it is missing or older than a jar. */
     static Path of(Version version) throws IOException, InterruptedException {

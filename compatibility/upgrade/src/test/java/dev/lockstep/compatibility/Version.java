@@ -93,14 +93,19 @@ record Version(List<Path> jars, boolean isMixed) {
         if (isMixed) {
             return List.of();
         }
+        List<String> options =
+                new ArrayList<>(
+                        List.of(
+                                "-XX:+UnlockDiagnosticVMOptions",
+                                "-XX:-BytecodeVerificationRemote"));
         try {
-            return List.of(
-                    "-XX:+UnlockDiagnosticVMOptions",
-                    "-XX:-BytecodeVerificationRemote",
-                    "-XX:SharedArchiveFile=" + ClassArchive.of(this));
+            if (ClassArchive.suits(this)) {
+                options.add("-XX:SharedArchiveFile=" + ClassArchive.of(this));
+            }
         } catch (IOException | InterruptedException e) {
             throw new AssertionError("could not archive the classes of " + jars, e);
         }
+        return options;
     }
 
     /** Runs a class that must succeed, and returns its output. */
