@@ -42,6 +42,7 @@ module dev.lockstep.raft.core {
             dev.lockstep.raft.coordination,
             dev.lockstep.raft.metrics.micrometer;
     exports dev.lockstep.raft.runtime.subscription to
+            dev.lockstep.raft.coordination,
             dev.lockstep.raft.spring;
 
     uses dev.lockstep.raft.runtime.logging.Loggers.Decorator;

@@ -62,19 +62,17 @@ final class ThreadHolds {
     }
 
     void put(Holder holder, Hold hold) {
-        if (holds.put(holder, hold) == null) {
-            CallbackThread.countLocks(holder.thread(), 1);
+        holds.put(holder, hold);
+        if (release != Release.ALWAYS && holder.thread() instanceof CallbackThread thread) {
+            thread.countLocks(1);
+            Connection.always(hold.handle().ended(), () -> thread.countLocks(-1));
         }
         scheduleScan();
     }
 
     /** Removes a hold, and returns false if it is already gone. */
     boolean remove(Holder holder, Hold hold) {
-        boolean removed = holds.remove(holder, hold);
-        if (removed) {
-            CallbackThread.countLocks(holder.thread(), -1);
-        }
-        return removed;
+        return holds.remove(holder, hold);
     }
 
     /** Returns whether a thread may have locked something that has no hold any more. */
@@ -127,7 +125,8 @@ final class ThreadHolds {
                     holder,
                     handle,
                     ", because its token or lost() may be in use; revoke it if that is not intended,"
-                            + " or set releaseLocksOfEndedThreads to true to release such locks");
+                            + " or set releaseLocksOfEndedThreads to true to release such locks. A Permit"
+                            + " belongs to no thread");
         } else {
             handle.revoke(
                     "its thread '"

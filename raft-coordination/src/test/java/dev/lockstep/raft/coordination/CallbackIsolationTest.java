@@ -197,4 +197,20 @@ class CallbackIsolationTest {
             await().untilAsserted(() -> assertThat(seen).containsExactly(first, 0L, second));
         }
     }
+
+    @Test
+    void expiredLockOfACallbackDoesNotMakeOthersWaitForALeadersWork() {
+        try (Coordination byDefault = Coordination.connect(client.group())) {
+            CompletableFuture<Boolean> locked = new CompletableFuture<>();
+            FencedLock lock = byDefault.lock("once", Duration.ofMillis(1));
+            byDefault.map("m").observe("", listing -> locked.complete(lock.tryLock()));
+            assertThat(locked.join()).isTrue();
+            client.lock("once").acquireAsync().join();
+            byDefault.election("e").join("me", leadership -> block());
+            blocked.acquireUninterruptibly();
+            CompletableFuture<Object> other = new CompletableFuture<>();
+            byDefault.map("m").observe("", other::complete);
+            assertThat(other).succeedsWithin(Duration.ofSeconds(8));
+        }
+    }
 }

@@ -6,7 +6,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.request.DerivedCall;
-import dev.lockstep.raft.runtime.subscription.OpenSubscription;
+import dev.lockstep.raft.runtime.subscription.StandingTask;
 import java.lang.ref.Reference;
 import java.lang.ref.SoftReference;
 import java.util.Objects;
@@ -33,7 +33,7 @@ final class PagedSubscription implements Subscription {
     private final String prefix;
     private final Executor executor;
     private final Consumer<EventBatch> subscriber;
-    private final OpenSubscription open;
+    private final StandingTask open;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
     /** Turns recursion into a loop when pages are ready and the executor runs tasks inline. */
@@ -54,7 +54,7 @@ final class PagedSubscription implements Subscription {
         this.index = index;
         this.executor = Objects.requireNonNull(executor, "executor");
         this.subscriber = Objects.requireNonNull(subscriber, "subscriber");
-        open = new OpenSubscription();
+        open = new StandingTask();
     }
 
     static Subscription start(
@@ -85,7 +85,7 @@ final class PagedSubscription implements Subscription {
                 pinned.nextEvents(prefix, EventPage.NOW)
                         .thenApply(now -> pinned.subscribe(prefix, now.throughIndex(), subscriber));
         CompletableFuture<Subscription> result = started.newIncompleteFuture();
-        OpenSubscription starting = new OpenSubscription();
+        StandingTask starting = new StandingTask();
         DerivedCall.whenComplete(
                 started,
                 result,

@@ -3,7 +3,7 @@ package dev.lockstep.raft.spring;
 import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.node.RaftHost;
-import dev.lockstep.raft.runtime.subscription.OpenSubscription;
+import dev.lockstep.raft.runtime.subscription.StandingTask;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -30,8 +30,8 @@ final class StandingWork {
         if (beans(Coordination.class).anyMatch(Coordination::hasStandingWork)) {
             return Optional.of("a candidate, watch, registration or acquisition");
         }
-        if (OpenSubscription.exists()) {
-            return Optional.of("a subscription");
+        if (StandingTask.exists()) {
+            return Optional.of("a subscription, watch or candidate");
         }
         if (beans(RaftHost.class).findAny().isEmpty()) {
             return Optional.empty();

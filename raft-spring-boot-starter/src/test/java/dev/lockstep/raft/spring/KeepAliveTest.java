@@ -138,8 +138,13 @@ class KeepAliveTest {
                                 candidate.close();
                                 await().until(() -> work.find().isEmpty());
                                 var events = first.group().subscribeFromNow("x", batch -> {});
-                                assertThat(work.find()).contains("a subscription");
+                                assertThat(work.find()).isPresent();
                                 events.join().close();
+                                await().until(() -> work.find().isEmpty());
+                                try (Coordination noBean = Coordination.connect(first.group())) {
+                                    noBean.election("e").join("me", permit -> {});
+                                    assertThat(work.find()).isPresent();
+                                }
                                 await().until(() -> work.find().isEmpty());
                             }
                         });

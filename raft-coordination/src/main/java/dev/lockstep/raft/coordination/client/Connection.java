@@ -1,6 +1,7 @@
 package dev.lockstep.raft.coordination.client;
 
 import dev.lockstep.raft.coordination.client.callback.CallbackFuture;
+import dev.lockstep.raft.coordination.client.callback.CallbackThread;
 import dev.lockstep.raft.coordination.client.callback.Callbacks;
 import dev.lockstep.raft.coordination.client.callback.OverlapPolicy;
 import dev.lockstep.raft.coordination.state.structure.Wire;
@@ -73,7 +74,7 @@ public final class Connection {
     private final Set<Runnable> closers = new LinkedHashSet<>();
     private final Set<Feed> feeds = ConcurrentHashMap.newKeySet();
     private final BlockedCalls blockedCalls = new BlockedCalls(this);
-    private final StandingWork standingWork = new StandingWork();
+    private final StandingWork standingWork = new StandingWork(this);
     private volatile boolean closed;
 
     /** Creates a connection that runs on daemon threads, unless workers are given. */
@@ -431,6 +432,7 @@ public final class Connection {
                 left = deadlineNanos - clock.nanoTime()) {
             try {
                 if (workers == null) {
+                    CallbackThread.setInBlockingCall(true);
                     work.get(left, TimeUnit.NANOSECONDS);
                 } else if (!workers.await(work, Duration.ofNanos(left))) {
                     interrupted |= Thread.interrupted();
@@ -439,6 +441,8 @@ public final class Connection {
                 interrupted = true;
             } catch (ExecutionException | TimeoutException ended) {
                 break;
+            } finally {
+                CallbackThread.setInBlockingCall(false);
             }
         }
         if (interrupted) {
@@ -455,11 +459,14 @@ public final class Connection {
             }
         }
         try {
+            CallbackThread.setInBlockingCall(true);
             return future.get();
         } catch (ExecutionException e) {
             throw e.getCause() instanceof RuntimeException cause
                     ? cause
                     : new CompletionException(e);
+        } finally {
+            CallbackThread.setInBlockingCall(false);
         }
     }
 

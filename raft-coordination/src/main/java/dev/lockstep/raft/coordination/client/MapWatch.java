@@ -34,6 +34,7 @@ import org.slf4j.LoggerFactory;
 public abstract class MapWatch implements Subscription, Feed {
     private static final Logger LOG = LoggerFactory.getLogger(MapWatch.class);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long REFUSED_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     final Connection connection;
     final String map;
@@ -160,7 +161,9 @@ public abstract class MapWatch implements Subscription, Feed {
 
     private void failed(Throwable cause) {
         if (cause instanceof EventsCompacted ? recover() : retries(cause)) {
-            connection.after(RETRY_NANOS, () -> step(this::request));
+            connection.after(
+                    refusedSinceNanos == null ? RETRY_NANOS : REFUSED_RETRY_NANOS,
+                    () -> step(this::request));
         } else {
             stop(cause);
         }

@@ -3,18 +3,21 @@ package dev.lockstep.raft.runtime.subscription;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Counts a subscription, so that the Spring starter keeps the JVM running. Thread-safe. */
-public final class OpenSubscription {
+/**
+ * Counts a subscription, watch or candidate, so that the Spring starter keeps the JVM running.
+ * Thread-safe.
+ */
+public final class StandingTask {
     private static final AtomicInteger COUNT = new AtomicInteger();
 
     private final AtomicBoolean ended = new AtomicBoolean();
 
-    /** Counts one subscription until {@link #end}. */
-    public OpenSubscription() {
+    /** Counts one task until {@link #end}. */
+    public StandingTask() {
         COUNT.incrementAndGet();
     }
 
-    /** Returns whether any local or remote group in this JVM has a subscription. */
+    /** Returns whether this JVM has any. */
     public static boolean exists() {
         return COUNT.get() > 0;
     }

@@ -1,6 +1,9 @@
 package dev.lockstep.raft.coordination.client.callback;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,16 +17,34 @@ public final class CallbackThread extends Thread {
     /** The callback that this thread runs, or is about to run. */
     volatile @Nullable RunningCallback current;
 
+    private volatile boolean inBlockingCall;
+
     CallbackThread(String name, long order, Runnable body) {
         super(null, body, name, 0, false);
         this.order = order;
     }
 
-    /** Records that a thread has taken or given up locks. Ignores other kinds of thread. */
-    public static void countLocks(Thread thread, int change) {
-        if (thread instanceof CallbackThread callbackThread) {
-            callbackThread.locks.addAndGet(change);
+    /** Records that this thread has taken locks, or that they have ended. */
+    public void countLocks(int change) {
+        locks.addAndGet(change);
+    }
+
+    /** Records whether the calling thread waits in a blocking method, which needs no callback. */
+    public static void setInBlockingCall(boolean waits) {
+        if (currentThread() instanceof CallbackThread thread) {
+            thread.inBlockingCall = waits;
         }
+    }
+
+    /** Returns whether the application's code waits here for some future or latch. */
+    boolean awaitsCompletion() {
+        // A blocking method parks on a new object each time, so this brackets the flag's value.
+        Object blocker = LockSupport.getBlocker(this);
+        if (blocker == null || inBlockingCall || !blocker.equals(LockSupport.getBlocker(this))) {
+            return false;
+        }
+        Class<?> owner = blocker.getClass().getNestHost();
+        return owner == CompletableFuture.class || owner == CountDownLatch.class;
     }
 
     /** Returns the callback that the calling thread runs, if any. */

@@ -48,6 +48,7 @@ final class CallbackThreads implements Callbacks {
     private @Nullable Thread supervisor;
     private boolean supervisorIsIdle;
     private boolean startedSinceTick;
+    private boolean warnedOfLock;
     private boolean closed;
 
     /** Halves with each callback that is passed, so that a series of them is passed quickly. */
@@ -140,11 +141,11 @@ final class CallbackThreads implements Callbacks {
                 && exclusive.get(exclusive.size() - 1).runningNanos() >= SLOW_NANOS;
     }
 
-    /** A wait through {@code allOf} or a latch shows only in that the calling thread is parked. */
+    /** A wait through {@code allOf} or a latch shows only in what the thread is parked on. */
     private boolean overtakes(CallbackSource source) {
         RunningCallback slow = exclusive.get(0);
         return source.awaitedWithoutStages
-                || (slow.origin.equals(source.origin) && slow.isParked());
+                || (slow.origin.equals(source.origin) && slow.awaitsCompletion());
     }
 
     private @Nullable CallbackThread takeThread() {
@@ -225,6 +226,13 @@ final class CallbackThreads implements Callbacks {
                         LockSupport.unpark(supervisor);
                     }
                     return null;
+                }
+                if (expired && !warnedOfLock) {
+                    warnedOfLock = true;
+                    LOG.warn(
+                            "A callback has returned with a lock, which stays held for later"
+                                    + " callbacks. If that is not intended, unlock it, set a maximum"
+                                    + " hold time, or set releaseLocksOfEndedThreads to true");
                 }
             }
             LockSupport.parkNanos(this, idleNanos);

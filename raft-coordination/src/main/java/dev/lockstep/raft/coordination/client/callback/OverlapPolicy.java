@@ -3,6 +3,7 @@ package dev.lockstep.raft.coordination.client.callback;
 import dev.lockstep.raft.coordination.client.callback.CallbackSource.Kind;
 import dev.lockstep.raft.model.LogText;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -14,8 +15,8 @@ public final class OverlapPolicy {
     private final boolean whenBlocked;
     private final boolean whenSlow;
 
-    /** The method in which each hung callback was found. */
-    private final Map<RunningCallback, String> hung = new HashMap<>();
+    /** The methods in which each hung callback was found. */
+    private final Map<RunningCallback, List<String>> hung = new HashMap<>();
 
     private boolean warns;
 
@@ -57,18 +58,21 @@ public final class OverlapPolicy {
         if (!whenBlocked || whenSlow) {
             return whenSlow;
         }
-        // A later callback may need this thread to unlock what an earlier one has locked.
-        if (slow.source.kind == Kind.LEADERSHIP && !slow.beganWithLock) {
+        if (slow.source.kind == Kind.LEADERSHIP) {
+            // A later callback may need this thread to unlock what an earlier one has locked.
+            if (slow.beganWithLock && slow.runningNanos() < hangNanos) {
+                return false;
+            }
             overlaps(slow, "does its leader's work");
             return true;
         }
         if (slow.runningNanos() >= hangNanos) {
-            hung.put(slow, slow.currentMethod());
+            hung.put(slow, slow.currentMethods());
             overlaps(slow, "hangs");
             return true;
         }
         // Hundreds of callbacks can hang on the same thing, and must not each take the full time.
-        return !hung.isEmpty() && hung.containsValue(slow.currentMethod());
+        return !hung.isEmpty() && hung.containsValue(slow.currentMethods());
     }
 
     synchronized void finished(RunningCallback callback) {
@@ -81,9 +85,9 @@ public final class OverlapPolicy {
             LOG.warn(
                     "A callback of {} {}, so others now run beside it on another thread. State that"
                             + " they share must be thread-safe. Set callbackOverlap (Spring:"
-                            + " lockstep.coordination.callback-overlap) to NEVER to keep them serial,"
-                            + " to WHEN_SLOW to continue after any 200 ms, or to WHEN_BLOCKED to keep"
-                            + " this behavior without the warning",
+                            + " lockstep.coordination.callback-overlap) to WHEN_BLOCKED to keep this"
+                            + " behavior without the warning, to WHEN_SLOW to continue after any 200 ms,"
+                            + " or to NEVER to make all others wait until such a callback returns",
                     LogText.escape(callback.source.name),
                     cause);
         }

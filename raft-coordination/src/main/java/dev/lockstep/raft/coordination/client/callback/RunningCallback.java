@@ -1,8 +1,10 @@
 package dev.lockstep.raft.coordination.client.callback;
 
 import dev.lockstep.raft.model.LogText;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -10,6 +12,8 @@ import org.slf4j.LoggerFactory;
 /** Times and reports one task. Only the supervisor thread changes it. */
 final class RunningCallback {
     private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
+    private static final Pattern WAITING_CLASSES =
+            Pattern.compile("(java|jdk|sun)\\..*|.*\\.client\\.(Connection|BlockedCalls)");
 
     final CallbackSource source;
     final Runnable action;
@@ -18,7 +22,7 @@ final class RunningCallback {
     /** Identifies this callback together with the stages that overtake it, and so its calls. */
     final Object origin;
 
-    private final Thread thread;
+    private final CallbackThread thread;
     private volatile long runningNanos;
     private long ticks;
     private long stalledNanos;
@@ -38,14 +42,20 @@ final class RunningCallback {
         return runningNanos;
     }
 
-    boolean isParked() {
-        return LockSupport.getBlocker(thread) != null;
+    boolean awaitsCompletion() {
+        return thread.awaitsCompletion();
     }
 
-    /** Returns the innermost method, which tells a wait from a sleep, a read or a computation. */
-    String currentMethod() {
-        StackTraceElement[] stack = thread.getStackTrace();
-        return stack.length == 0 ? "" : stack[0].getClassName() + "." + stack[0].getMethodName();
+    /** Returns the innermost methods, up to the first that is neither the JDK's nor a wait's. */
+    List<String> currentMethods() {
+        List<String> methods = new ArrayList<>();
+        for (StackTraceElement frame : thread.getStackTrace()) {
+            methods.add(frame.getClassName() + "." + frame.getMethodName());
+            if (!WAITING_CLASSES.matcher(frame.getClassName()).matches()) {
+                break;
+            }
+        }
+        return methods;
     }
 
     long ticks() {

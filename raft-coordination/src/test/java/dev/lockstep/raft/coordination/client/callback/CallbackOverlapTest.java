@@ -76,6 +76,22 @@ class CallbackOverlapTest {
         await().pollInterval(Duration.ofMillis(10)).until(() -> isSlow(self));
     }
 
+    private static void hang(CompletableFuture<?> until) {
+        until.join();
+    }
+
+    private static CompletableFuture<Void> whenSlow() {
+        RunningCallback self = CallbackThread.currentCallback();
+        return CompletableFuture.runAsync(
+                () -> await().pollInterval(Duration.ofMillis(10)).until(() -> isSlow(self)));
+    }
+
+    private static void blockInACallUntilSlow() {
+        CallbackThread.setInBlockingCall(true);
+        whenSlow().join();
+        CallbackThread.setInBlockingCall(false);
+    }
+
     private static void computeUntilSlow() {
         while (!isSlow(CallbackThread.currentCallback())) {
             Thread.yield();
@@ -83,7 +99,7 @@ class CallbackOverlapTest {
     }
 
     private static void lock() {
-        CallbackThread.countLocks(Thread.currentThread(), 1);
+        ((CallbackThread) Thread.currentThread()).countLocks(1);
     }
 
     private CallbackFuture<Thread> call() {
@@ -156,7 +172,7 @@ class CallbackOverlapTest {
         Thread holder = run(watch(), CallbackOverlapTest::lock).join();
         holder.join(100);
         assertThat(runEmpty().join()).isSameAs(holder);
-        CallbackThread.countLocks(holder, -1);
+        ((CallbackThread) holder).countLocks(-1);
         holder.join();
     }
 
@@ -165,24 +181,24 @@ class CallbackOverlapTest {
         long hangNanos = 2 * SLOW_NANOS;
         callbacks = create(OverlapPolicy.byDefault(), hangNanos);
         CompletableFuture<Void> freed = new CompletableFuture<>();
-        CompletableFuture<Thread> hung = run(watch(), freed::join);
+        CompletableFuture<Thread> hung = run(watch(), () -> hang(freed));
         CompletableFuture<RunningCallback> alike = new CompletableFuture<>();
         var unused =
                 run(
                         watch(),
                         () -> {
                             alike.complete(CallbackThread.currentCallback());
-                            released.join();
+                            hang(released);
                         });
         assertThat(runEmpty().thenApply(thread -> alike.join().runningNanos()).join())
                 .isLessThan(hangNanos);
         assertThat(overlapWarnings()).singleElement().asString().contains("hangs");
-        assertSerial(watch(), CallbackOverlapTest::computeUntilSlow);
+        assertSerial(watch(), CallbackOverlapTest::parkUntilSlow);
 
         freed.complete(null);
         CallbackThread first = (CallbackThread) hung.join();
         await().until(() -> first.current == null);
-        assertSerial(watch(), CallbackOverlapTest::parkUntilSlow);
+        assertSerial(watch(), () -> hang(whenSlow()));
     }
 
     @Test
@@ -252,7 +268,12 @@ class CallbackOverlapTest {
     }
 
     @Test
-    void stageOfACallWaitsForItsCallerThatComputes() {
+    void stageOfACallWaitsForItsCallerThatIsOnlySlow() {
+        assertStageWaitsFor(CallbackOverlapTest::computeUntilSlow);
+        assertStageWaitsFor(CallbackOverlapTest::blockInACallUntilSlow);
+    }
+
+    private void assertStageWaitsFor(Runnable slow) {
         CompletableFuture<CompletableFuture<Thread>> stage = new CompletableFuture<>();
         CompletableFuture<Thread> caller =
                 run(
@@ -261,7 +282,7 @@ class CallbackOverlapTest {
                             CallbackFuture<Thread> call = call();
                             stage.complete(call.thenApply(thread -> thread));
                             answer(call);
-                            computeUntilSlow();
+                            slow.run();
                         });
         assertThat(stage.join().join()).isSameAs(caller.join());
     }
