@@ -40,7 +40,8 @@ module dev.lockstep.raft.core {
     exports dev.lockstep.raft.runtime.request to
             dev.lockstep.raft.client,
             dev.lockstep.raft.coordination,
-            dev.lockstep.raft.metrics.micrometer;
+            dev.lockstep.raft.metrics.micrometer,
+            dev.lockstep.raft.testkit;
     exports dev.lockstep.raft.runtime.subscription to
             dev.lockstep.raft.coordination,
             dev.lockstep.raft.spring;

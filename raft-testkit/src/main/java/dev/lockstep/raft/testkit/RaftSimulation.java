@@ -1,5 +1,8 @@
 package dev.lockstep.raft.testkit;
 
+import java.util.function.Consumer;
+import dev.lockstep.raft.spi.Envelope;
+import dev.lockstep.raft.testkit.host.CheckpointFiles;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
@@ -68,6 +71,8 @@ public final class RaftSimulation {
 
     private static final int SEEDS_PER_MEMORY_SHORTAGE = 8;
 
+    private static final int LARGE_CHUNK_BYTES = 1 << 20;
+
     private final long seed;
     private final FaultPlan plan;
     private final Supplier<? extends Application<?, ?>> application;
@@ -76,12 +81,14 @@ public final class RaftSimulation {
     private int keptEvents = 60;
     private boolean hasLoadRun;
     private boolean isShortOfMemory;
+    private boolean hasCheckpoints;
 
     /**
      * Creates a simulation whose plan is derived from the seed. Every eighth seed also checks the
      * quality of service of a second cluster, whose state size, command size, links and state
      * machine speed the seed determines. That run adds only its coverage and trace hash to the
-     * report.
+     * report. Half of the seeds with durable state machines give them checkpoints, in temporary
+     * files.
      */
     public RaftSimulation(long seed) {
         this(
@@ -91,6 +98,7 @@ public final class RaftSimulation {
                 faults -> javaLine(seed + "L", faults) + "\n    or: " + commandLine(seed, faults));
         hasLoadRun = seed % SEEDS_PER_LOAD_RUN == 0;
         isShortOfMemory = seed % SEEDS_PER_MEMORY_SHORTAGE == SEEDS_PER_MEMORY_SHORTAGE - 1;
+        hasCheckpoints = plan.ownState() && new SeededRandom(seed).fork("checkpoints").nextBoolean();
     }
 
     /** Creates a simulation of the given plan. The seed determines all random choices. */
@@ -219,11 +227,13 @@ public final class RaftSimulation {
         LogTimeChecker logTime = new LogTimeChecker(cluster);
         logTime.schedule();
         MessageCoverage watch = new MessageCoverage(time.sometimes());
-        cluster.network().watch(watch.andThen(cluster.safety()::sent));
+        Consumer<Envelope> watchers = watch.andThen(cluster.safety()::sent);
+        CheckpointFiles files = hasCheckpoints ? cluster.enableCheckpoints(killUntilNanos()) : null;
+        cluster.network().watch(files == null ? watchers : watchers.andThen(files::sent));
         if (recorder != null) {
             recorder.observe(cluster, workload, nemesis);
         }
-        try {
+        try (files) {
             runPhases(cluster, workload, nemesis, actions);
             check(cluster, workload);
             logTime.check(cluster.safety().commands(SimulatedCluster.GROUP));
@@ -235,6 +245,14 @@ public final class RaftSimulation {
                     () -> replicated.diagnose(cluster.safety().commands(SimulatedCluster.GROUP)));
         }
         return () -> finish(workload, nemesis, begin, cpuBegin);
+    }
+
+    /** A download that is long enough to resume takes too many small chunks, and much CPU time. */
+    private long killUntilNanos() {
+        return plan.options().snapshotChunkBytes() >= LARGE_CHUNK_BYTES
+                        && new SeededRandom(seed).fork("long downloads").nextBoolean()
+                ? FAULTS_NANOS
+                : 0;
     }
 
     private SimulationReport finish(

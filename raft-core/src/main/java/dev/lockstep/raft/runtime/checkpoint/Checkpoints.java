@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.checkpoint;
 
+import java.util.ArrayList;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
@@ -99,12 +100,21 @@ final class Checkpoints {
 
     /** Finds the checkpoints of an earlier replica, and changes nothing. */
     void load() throws IOException {
+        List<Map.Entry<SnapshotId, Path>> found = new ArrayList<>();
         for (Path directory : directories(PUBLISHED)) {
             PartialSnapshot record = readRecord(directory);
-            SnapshotId reference = record == null ? null : referenceAt(record.id().position());
-            if (record != null && reference != null) {
+            if (record != null) {
+                found.add(Map.entry(record.id(), directory));
+            }
+        }
+        // The names are random, and a simulation needs the same order in every run.
+        found.sort(Comparator.comparingLong(entry -> entry.getKey().position().index()));
+        for (Map.Entry<SnapshotId, Path> entry : found) {
+            Path directory = entry.getValue();
+            SnapshotId reference = referenceAt(entry.getKey().position());
+            if (reference != null) {
                 try {
-                    load(new Layout(directory, record.id()), reference);
+                    load(new Layout(directory, entry.getKey()), reference);
                 } catch (NoSuchFileException | StorageException e) {
                     if (e instanceof StorageException known
                             && known.fault().code() != Fault.Code.SNAPSHOT_CORRUPT) {

@@ -73,9 +73,9 @@ public final class SafetyChecker {
     public StateMachine watch(GroupId group, NodeId node, StateMachine machine) {
         GroupRecord record = group(group);
         record.restarted(node);
-        return machine instanceof DurableStateMachine durable
-                ? new WatchedDurableMachine(this, record, node, durable)
-                : new WatchedStateMachine(this, record, node, machine);
+        return machine instanceof DurableStateMachine
+                ? new WatchedDurableMachine(this, record, node, machine).view()
+                : new WatchedStateMachine(this, record, node, machine).view();
     }
 
     /**

@@ -1,39 +1,53 @@
 package dev.lockstep.raft.testkit.check;
 
+import java.util.Objects;
+import java.nio.file.Path;
+import java.io.PushbackInputStream;
+import java.io.DataInputStream;
+import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.CheckpointStateMachine;
+import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.testkit.safety.GroupRecord;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 
 /**
  * A {@link WatchedStateMachine} for durable state machines. Each commit stores the index of its
  * last command, to check that a restart resumes with the next one.
+ *
+ * <p>Unlike a stream, a checkpoint has no place for that index, so it is taken from the commit that
+ * follows the restore.
  */
-final class WatchedDurableMachine extends WatchedStateMachine implements DurableStateMachine {
+final class WatchedDurableMachine extends WatchedStateMachine {
     private static final long OWN_KEY = Long.MAX_VALUE;
 
+    /** The host's position note, and the offset of the log index in it. */
+    private static final long POSITION_KEY = 0;
+
+    private static final int INDEX_OFFSET = 33;
+
+    private final SafetyChecker checker;
     private final GroupRecord record;
     private final NodeId node;
-    private final DurableStateMachine machine;
+    private boolean restoredCheckpoint;
 
     WatchedDurableMachine(
-            SafetyChecker checker, GroupRecord record, NodeId node, DurableStateMachine machine) {
+            SafetyChecker checker, GroupRecord record, NodeId node, StateMachine machine) {
         super(checker, record, node, machine);
+        this.checker = checker;
         this.record = record;
         this.node = node;
-        this.machine = machine;
     }
 
     @Override
     public List<Note> open() throws IOException {
         List<Note> notes = new ArrayList<>();
         record.restarted(node);
-        for (Note note : machine.open()) {
+        for (Note note : super.open()) {
             if (note.key() == OWN_KEY && note.value() != null) {
                 record.resumed(node, note.value().asByteBuffer().getLong());
             } else {
@@ -44,30 +58,50 @@ final class WatchedDurableMachine extends WatchedStateMachine implements Durable
     }
 
     @Override
-    public boolean hasExistingData() throws IOException {
-        return machine.hasExistingData();
-    }
-
-    @Override
     public void commit(List<Note> notes) throws IOException {
+        if (restoredCheckpoint) {
+            restoredCheckpoint = false;
+            checker.breachIfAny(record.restoredThrough(node, indexIn(notes)));
+        }
         List<Note> all = new ArrayList<>(notes);
         all.add(new Note(OWN_KEY, Payload.of(record.appliedBy(node))));
-        machine.commit(all);
+        super.commit(all);
     }
 
-    @Override
-    public void sync() throws IOException {
-        machine.sync();
-    }
-
-    @Override
-    public OptionalLong stateBytes() {
-        return machine.stateBytes();
+    private static long indexIn(List<Note> notes) {
+        Note position =
+                notes.stream().filter(note -> note.key() == POSITION_KEY).findAny().orElseThrow();
+        return Objects.requireNonNull(position.value()).from(INDEX_OFFSET).asByteBuffer().getLong();
     }
 
     @Override
     public void clear() throws IOException {
         record.restarted(node);
-        machine.clear();
+        super.clear();
+    }
+
+    @Override
+    public SnapshotSource snapshot() {
+        return delegate() instanceof CheckpointStateMachine ? delegate().snapshot() : super.snapshot();
+    }
+
+    /** A packed checkpoint is a single 0 or starts with 1, and an index starts with 0. */
+    @Override
+    public void restore(DataInputStream in) throws IOException {
+        byte[] start = in.readNBytes(Long.BYTES);
+        PushbackInputStream whole = new PushbackInputStream(in, Long.BYTES);
+        whole.unread(start);
+        if (start.length == Long.BYTES && start[0] == 0) {
+            super.restore(new DataInputStream(whole));
+        } else {
+            delegate().restore(new DataInputStream(whole));
+            restoredCheckpoint = true;
+        }
+    }
+
+    @Override
+    public void restoreCheckpoint(Path source) throws IOException {
+        super.restoreCheckpoint(source);
+        restoredCheckpoint = true;
     }
 }

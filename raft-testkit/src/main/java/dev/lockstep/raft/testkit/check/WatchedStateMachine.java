@@ -1,5 +1,7 @@
 package dev.lockstep.raft.testkit.check;
 
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
@@ -8,7 +10,7 @@ import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.diagnosis.Output;
-import dev.lockstep.raft.testkit.machine.ForwardingMachine;
+import dev.lockstep.raft.testkit.machine.TransparentMachine;
 import dev.lockstep.raft.testkit.safety.GroupRecord;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -16,7 +18,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** Checks a state machine's commands, results and events against those of the other replicas. */
-class WatchedStateMachine extends ForwardingMachine {
+class WatchedStateMachine extends TransparentMachine {
     private final SafetyChecker checker;
     private final GroupRecord record;
     private final NodeId node;
@@ -41,6 +43,32 @@ class WatchedStateMachine extends ForwardingMachine {
         Output output = Output.of(machine, command, events);
         checker.breachIfAny(record.answered(node, command.position(), output));
         return output.result();
+    }
+
+    /** Encodes at once, to compare the result. A failure is left for the replica that responds. */
+    @Override
+    public Supplier<Payload> applyLazily(Command command, EventSink events) {
+        checker.breachIfAny(record.applied(node, command));
+        AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
+        Output output = Output.of(sink -> encode(super.applyLazily(command, sink), failure), events);
+        checker.breachIfAny(record.answered(node, command.position(), output));
+        return () -> {
+            RuntimeException thrown = failure.get();
+            if (thrown != null) {
+                throw thrown;
+            }
+            return output.result();
+        };
+    }
+
+    private static Payload encode(
+            Supplier<Payload> encoder, AtomicReference<@Nullable RuntimeException> failure) {
+        try {
+            return encoder.get();
+        } catch (RuntimeException e) {
+            failure.set(e);
+            return Payload.EMPTY;
+        }
     }
 
     /** A host calls this for every read, before {@link #query}. */

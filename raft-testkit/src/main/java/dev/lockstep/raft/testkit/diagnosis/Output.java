@@ -1,5 +1,6 @@
 package dev.lockstep.raft.testkit.diagnosis;
 
+import java.util.function.Function;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PublishedEvent;
 import dev.lockstep.raft.spi.Command;
@@ -12,10 +13,14 @@ import java.util.List;
 public record Output(Payload result, List<PublishedEvent> events) {
     /** Applies a command, and records its events while forwarding them to the sink. */
     public static Output of(StateMachine machine, Command command, EventSink sink) {
+        return of(events -> machine.apply(command, events), sink);
+    }
+
+    /** Like the other method, for a command that a function applies. */
+    public static Output of(Function<EventSink, Payload> apply, EventSink sink) {
         List<PublishedEvent> events = new ArrayList<>();
         Payload result =
-                machine.apply(
-                        command,
+                apply.apply(
                         (topic, data) -> {
                             sink.publish(topic, data);
                             events.add(new PublishedEvent(topic, data));

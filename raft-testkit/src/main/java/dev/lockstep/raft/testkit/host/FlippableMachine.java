@@ -1,13 +1,14 @@
 package dev.lockstep.raft.testkit.host;
 
+import java.nio.file.Path;
 import dev.lockstep.raft.spi.StateMachine;
-import dev.lockstep.raft.testkit.machine.ForwardingMachine;
+import dev.lockstep.raft.testkit.machine.TransparentMachine;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.OptionalLong;
 
 /** Simulates silent memory corruption: a flipped bit changes the state hash but no result. */
-class FlippableMachine extends ForwardingMachine {
+final class FlippableMachine extends TransparentMachine {
     private final StateMachine machine;
     private long flipped;
 
@@ -42,6 +43,12 @@ class FlippableMachine extends ForwardingMachine {
     @Override
     public void restore(DataInputStream in) throws IOException {
         machine.restore(in);
+        flipped = 0;
+    }
+
+    @Override
+    public void restoreCheckpoint(Path source) throws IOException {
+        super.restoreCheckpoint(source);
         flipped = 0;
     }
 }

@@ -45,6 +45,7 @@ public final class SimulatedCluster {
     private int processCount;
     private boolean shortOfMemory;
     private @Nullable AutopilotOptions autopilot;
+    private @Nullable CheckpointFiles checkpoints;
 
     public SimulatedCluster(
             VirtualTime time, ClusterSetup setup, Supplier<StateMachine> application) {
@@ -116,6 +117,21 @@ public final class SimulatedCluster {
     /** Gives hosts that boot from now on a {@link MemoryShortage}. */
     public void enableMemoryShortage() {
         shortOfMemory = true;
+    }
+
+    /**
+     * Gives the durable state machines checkpoints. Called before the first boot.
+     *
+     * @param killUntilNanos the time until which a receiver may be killed in its download, or 0
+     * @return the files, which the caller must close
+     */
+    public CheckpointFiles enableCheckpoints(long killUntilNanos) {
+        checkpoints = new CheckpointFiles(this, killUntilNanos);
+        return checkpoints;
+    }
+
+    @Nullable CheckpointFiles checkpoints() {
+        return checkpoints;
     }
 
     boolean isShortOfMemory() {

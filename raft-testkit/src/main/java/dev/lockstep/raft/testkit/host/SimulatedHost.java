@@ -149,7 +149,7 @@ final class SimulatedHost {
                 : running.open(
                         id.name(),
                         cluster.initialVoters(),
-                        cluster.safety().watch(id, machine.node(), own));
+                        cluster.safety().watch(id, machine.node(), own.view()));
     }
 
     /**

@@ -271,7 +271,11 @@ public final class SimulatedMachine {
             return new FlippableMachine(application.get());
         }
         store.crash();
-        return new FlippableDurableMachine(new StoredMachine(application, store));
+        CheckpointFiles files = cluster.checkpoints();
+        return new FlippableMachine(
+                files == null
+                        ? new StoredMachine(application, store)
+                        : new StoredCheckpointMachine(application, store, files, node));
     }
 
     /** Erases the disk and the application's own store. */
@@ -280,6 +284,10 @@ public final class SimulatedMachine {
         recordedFault.stateReplaced();
         if (store != null) {
             store.clear();
+        }
+        CheckpointFiles files = cluster.checkpoints();
+        if (files != null) {
+            files.wipe(node);
         }
     }
 

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Makes an application's state machine durable by recording it in a {@link SimulatedStore}. */
-public final class StoredMachine extends ForwardingMachine implements DurableStateMachine {
+public class StoredMachine extends ForwardingMachine implements DurableStateMachine {
     private final Supplier<StateMachine> application;
     private final SimulatedStore store;
     private StateMachine machine;

@@ -61,7 +61,7 @@ final class AppliedCommands {
         return null;
     }
 
-    private @Nullable Command lastBefore(long index) {
+    @Nullable Command lastBefore(long index) {
         for (long before = Math.min(index - 1, last); before > 0; before--) {
             Command command = at(before);
             if (command != null) {

@@ -191,6 +191,12 @@ public final class GroupRecord {
                 : null;
     }
 
+    /** Records a restore from a snapshot whose last entry has the given index. */
+    public @Nullable String restoredThrough(NodeId node, long index) {
+        Command last = commands.lastBefore(index + 1);
+        return restored(node, last == null ? 0 : last.position().index());
+    }
+
     public @Nullable String applied(NodeId node, Command command) {
         long index = command.position().index();
         long before = appliedBy(node);

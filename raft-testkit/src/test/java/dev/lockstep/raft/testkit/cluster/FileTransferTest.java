@@ -96,12 +96,7 @@ class FileTransferTest {
 
     private void start(int node) throws IOException {
         hosts[node] = world.start(NODES.get(node), NODES, options, new RaftListener() {});
-        groups[node] =
-                world.open(
-                        hosts[node],
-                        "g",
-                        stores[node],
-                        watched -> hosts[node].open("g", NODES, stores[node]));
+        groups[node] = world.open(hosts[node], "g", NODES, stores[node]);
     }
 
     private void kill(int node) {

@@ -1,5 +1,12 @@
 package dev.lockstep.raft.testkit.machine;
 
+import dev.lockstep.raft.runtime.request.KeepAliveMachine;
+import dev.lockstep.raft.spi.LazyResults;
+import dev.lockstep.raft.spi.Note;
+import dev.lockstep.raft.spi.DurableStateMachine;
+import dev.lockstep.raft.spi.CheckpointStateMachine;
+import org.junit.jupiter.api.Test;
+import java.nio.file.Path;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.model.LogPosition;
@@ -35,6 +42,10 @@ class ForwardingMachineTest {
                     EventSink.DISCARD,
                     DataInputStream.class,
                     new DataInputStream(InputStream.nullInputStream()),
+                    Path.class,
+                    Path.of("checkpoint"),
+                    List.class,
+                    List.of(new Note(1, null)),
                     boolean.class,
                     true,
                     OptionalLong.class,
@@ -45,7 +56,9 @@ class ForwardingMachineTest {
                     ScheduledCommand.at(1, Payload.of("timer")));
 
     static Stream<Method> methods() {
-        return Stream.of(StateMachine.class.getMethods())
+        return TransparentMachine.INTERFACES.stream()
+                .flatMap(type -> Stream.of(type.getMethods()))
+                .distinct()
                 .filter(method -> !Modifier.isStatic(method.getModifiers()));
     }
 
@@ -71,24 +84,45 @@ class ForwardingMachineTest {
                 (StateMachine)
                         Proxy.newProxyInstance(
                                 StateMachine.class.getClassLoader(),
-                                new Class<?>[] {StateMachine.class},
+                                TransparentMachine.INTERFACES.toArray(Class<?>[]::new),
                                 (proxy, called, actual) -> {
                                     received.add(called.getName());
                                     received.addAll(
                                             actual == null ? List.of() : Arrays.asList(actual));
                                     return result;
                                 });
-        StateMachine wrapper =
-                new ForwardingMachine() {
-                    @Override
-                    protected StateMachine delegate() {
-                        return target;
-                    }
-                };
 
-        Object returned = method.invoke(wrapper, arguments);
+        Object returned = method.invoke(wrap(target), arguments);
 
         assertThat(received).startsWith(method.getName()).containsAll(List.of(arguments));
         assertThat(returned).isEqualTo(result);
+    }
+
+    private static StateMachine wrap(StateMachine target) {
+        return new TransparentMachine() {
+            @Override
+            protected StateMachine delegate() {
+                return target;
+            }
+        }.view();
+    }
+
+    @Test
+    void viewHasExactlyTheInterfacesOfTheWrappedMachine() {
+        for (Class<?>[] types :
+                List.of(
+                        new Class<?>[] {StateMachine.class},
+                        new Class<?>[] {DurableStateMachine.class},
+                        new Class<?>[] {CheckpointStateMachine.class, LazyResults.class},
+                        new Class<?>[] {StateMachine.class, KeepAliveMachine.class})) {
+            StateMachine target =
+                    (StateMachine)
+                            Proxy.newProxyInstance(
+                                    getClass().getClassLoader(), types, (proxy, method, args) -> null);
+            StateMachine view = wrap(target);
+            for (Class<?> type : TransparentMachine.INTERFACES) {
+                assertThat(type.isInstance(view)).as("%s", type).isEqualTo(type.isInstance(target));
+            }
+        }
     }
 }
