@@ -1,5 +1,8 @@
 package dev.lockstep.raft.runtime.apply;
 
+import dev.lockstep.raft.spi.SnapshotStore;
+import dev.lockstep.raft.runtime.strategy.MemoryStrategy;
+import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.applied.AppliedState;
 import dev.lockstep.raft.core.divergence.ComparisonKind;
 import dev.lockstep.raft.model.Entry;
@@ -520,8 +523,10 @@ public final class Applier {
     }
 
     /** Creates the means to capture and restore this applier's state. */
-    public StateSnapshots newSnapshots() {
-        return new StateSnapshots(group, machine, durable, applyQueue, events, clock, this);
+    public StateSnapshots newSnapshots(SnapshotStore store) {
+        SnapshotStrategy strategy =
+                durable == null ? new MemoryStrategy(group, store, machine) : durable.strategy();
+        return new StateSnapshots(group, machine, strategy, durable, applyQueue, events, clock, this);
     }
 
     /** Refuses reads until a snapshot is restored. Called before the first entry. */

@@ -1,11 +1,12 @@
 package dev.lockstep.raft.runtime.apply;
 
+import java.util.Objects;
+import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.InitialStore;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.runtime.checkpoint.CheckpointStore;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.Note;
 import java.io.IOException;
@@ -40,7 +41,7 @@ public final class DurableMachineState {
     private boolean obsolete;
 
     private InitialStore initialStore = InitialStore.UNKNOWN;
-    private @Nullable CheckpointStore checkpoints;
+    private @Nullable SnapshotStrategy strategy;
     private LogPosition reached;
 
     /** The results of all session commands after this index are stored. */
@@ -78,16 +79,12 @@ public final class DurableMachineState {
         return obsolete ? InitialStore.UNKNOWN : initialStore;
     }
 
-    public void setCheckpoints(CheckpointStore store) {
-        checkpoints = store;
+    void setStrategy(SnapshotStrategy chosen) {
+        strategy = chosen;
     }
 
-    /**
-     * Returns the replica's snapshot store if the state machine has checkpoints. Thread-safe once
-     * open.
-     */
-    public @Nullable CheckpointStore checkpoints() {
-        return checkpoints;
+    SnapshotStrategy strategy() {
+        return Objects.requireNonNull(strategy);
     }
 
     /** Has the state cleared before its next use, even if the store has no notes. */

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.apply;
 
+import dev.lockstep.raft.runtime.strategy.StreamStrategy;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.GroupId;
@@ -9,7 +10,7 @@ import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.backup.RecoveredHistory;
-import dev.lockstep.raft.runtime.checkpoint.CheckpointStore;
+import dev.lockstep.raft.runtime.checkpoint.CheckpointStrategy;
 import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.Note;
@@ -30,7 +31,7 @@ public final class DurableStateOpener {
     private final GroupId group;
     private final RecoveredReplica recovered;
     private final DurableStateMachine machine;
-    private @Nullable CheckpointStore checkpoints;
+    private @Nullable CheckpointStrategy checkpoints;
 
     public DurableStateOpener(
             GroupId group, RecoveredReplica recovered, DurableStateMachine machine) {
@@ -39,16 +40,18 @@ public final class DurableStateOpener {
         this.machine = machine;
     }
 
-    /** Like {@link #open()}, and also opens the state machine's checkpoints, if it has any. */
+    /** Like {@link #open()}, and also chooses the strategy for the store's snapshots. */
     public DurableMachineState open(SnapshotStore snapshots) throws IOException {
         if (!(machine instanceof CheckpointStateMachine files)) {
-            return open();
+            DurableMachineState state = open();
+            state.setStrategy(new StreamStrategy(group, snapshots, machine));
+            return state;
         }
-        CheckpointStore found = new CheckpointStore(group, snapshots, files);
+        CheckpointStrategy found = new CheckpointStrategy(group, snapshots, files);
         checkpoints = found;
         DurableMachineState state = open();
         found.deleteLeftovers();
-        state.setCheckpoints(found);
+        state.setStrategy(found);
         return state;
     }
 

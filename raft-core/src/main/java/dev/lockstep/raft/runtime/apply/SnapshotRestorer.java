@@ -1,5 +1,7 @@
 package dev.lockstep.raft.runtime.apply;
 
+import java.util.concurrent.atomic.AtomicBoolean;
+import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.applied.AppliedState;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
@@ -7,15 +9,11 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
-import dev.lockstep.raft.runtime.checkpoint.CheckpointStore;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.spi.SnapshotReader;
 import dev.lockstep.raft.spi.SnapshotSection;
-import dev.lockstep.raft.spi.SnapshotStore;
-import dev.lockstep.raft.spi.StateMachine;
 import java.io.BufferedInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
@@ -24,36 +22,36 @@ import org.jspecify.annotations.Nullable;
 /** Replaces the applied state with a snapshot. Runs on the apply thread. */
 final class SnapshotRestorer {
     private final GroupId group;
-    private final StateMachine machine;
+    private final SnapshotStrategy snapshots;
     private final @Nullable DurableMachineState durable;
     private final AppliedState state;
     private final LongCalls calls;
 
     SnapshotRestorer(
             GroupId group,
-            StateMachine machine,
+            SnapshotStrategy snapshots,
             @Nullable DurableMachineState durable,
             AppliedState state,
             LongCalls calls) {
         this.group = group;
-        this.machine = machine;
+        this.snapshots = snapshots;
         this.durable = durable;
         this.state = state;
         this.calls = calls;
     }
 
     /** Returns null on success, or the fault that has left the state unknown. */
-    @Nullable Fault restore(SnapshotStore store, SnapshotMeta meta) {
+    @Nullable Fault restore(SnapshotMeta meta) {
         try {
-            List<SnapshotId> all = store.list(group);
+            List<SnapshotId> all = snapshots.list();
             for (SnapshotId id : all) {
                 if (id.position().equals(meta.position())) {
-                    Fault fault = restore(open(store, id), id);
+                    Fault fault = restore(open(id), id);
                     // An interrupted read says nothing about the file.
                     if (fault != null
                             && fault.code() == Fault.Code.SNAPSHOT_CORRUPT
                             && !calls.isCancelled()) {
-                        store.setAside(group, id.position());
+                        snapshots.setAside(id.position());
                     }
                     return fault;
                 }
@@ -71,12 +69,13 @@ final class SnapshotRestorer {
         }
     }
 
-    private InputStream open(SnapshotStore store, SnapshotId id) throws IOException {
-        return store instanceof CheckpointStore checkpoints
-                        && durable != null
-                        && durable.canReplayFrom(id.position().index())
-                ? checkpoints.openSessions(group, id)
-                : store.open(group, id);
+    private InputStream open(SnapshotId id) throws IOException {
+        return isInStore(id) ? snapshots.openSessions(id) : snapshots.open(id);
+    }
+
+    /** Returns whether a durable store already includes a snapshot. */
+    private boolean isInStore(SnapshotId id) {
+        return durable != null && durable.canReplayFrom(id.position().index());
     }
 
     private @Nullable Fault restore(InputStream file, SnapshotId id) {
@@ -85,8 +84,8 @@ final class SnapshotRestorer {
             reader = new SnapshotReader(in, "snapshot " + id + " of group " + group);
             state.restore(new AppliedState().save()); // frees the old sessions before the read
             state.restore(Payload.wrap(reader.section(SnapshotSection.REPLICATED).readAllBytes()));
-            if (durable != null && durable.canReplayFrom(id.position().index())) {
-                return null; // the durable store already includes this snapshot
+            if (isInStore(id)) {
+                return null;
             }
             if (reader.meta().byReference()) {
                 return missingStore(id);
@@ -95,11 +94,9 @@ final class SnapshotRestorer {
                 durable.clearObsolete();
             }
             InputStream section = calls.untilCancelled(reader.section(SnapshotSection.APPLICATION));
-            CheckpointStore checkpoints = durable == null ? null : durable.checkpoints();
-            if (checkpoints != null && checkpoints.has(id.position())) {
-                calls.run(() -> checkpoints.restore(id, section));
-            } else {
-                calls.run(() -> machine.restore(new DataInputStream(section)));
+            AtomicBoolean streamed = new AtomicBoolean();
+            calls.run(() -> streamed.set(snapshots.restore(id, section)));
+            if (streamed.get()) {
                 reader.finish();
             }
             if (durable != null) {

@@ -1,20 +1,17 @@
 package dev.lockstep.raft.runtime.apply;
 
+import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.SnapshotMeta;
-import dev.lockstep.raft.runtime.checkpoint.CapturedCheckpoint;
-import dev.lockstep.raft.runtime.checkpoint.CheckpointStore;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.queue.ApplyLoad;
 import dev.lockstep.raft.runtime.queue.ApplyQueue;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
-import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.SnapshotSource;
-import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.IOException;
 import java.util.concurrent.locks.ReentrantLock;
@@ -29,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 public final class StateSnapshots {
     private final GroupId group;
     private final StateMachine machine;
+    private final SnapshotStrategy strategy;
     private final @Nullable DurableMachineState durable;
     private final ApplyQueue queue;
     private final EventFeed events;
@@ -40,6 +38,7 @@ public final class StateSnapshots {
     StateSnapshots(
             GroupId group,
             StateMachine machine,
+            SnapshotStrategy strategy,
             @Nullable DurableMachineState durable,
             ApplyQueue queue,
             EventFeed events,
@@ -47,6 +46,7 @@ public final class StateSnapshots {
             Applier applier) {
         this.group = group;
         this.machine = machine;
+        this.strategy = strategy;
         this.durable = durable;
         this.queue = queue;
         this.events = events;
@@ -88,9 +88,13 @@ public final class StateSnapshots {
                 });
     }
 
-    /** Returns whether the state machine has a store of its own. */
-    public boolean isDurable() {
-        return durable != null;
+    public SnapshotStrategy strategy() {
+        return strategy;
+    }
+
+    /** Returns whether the state machine has failed. */
+    public boolean hasStopped() {
+        return applier.hasStopped();
     }
 
     /** Returns a durable state's estimate of its size, or 0. Called on the apply thread. */
@@ -107,25 +111,10 @@ public final class StateSnapshots {
         }
     }
 
-    /** Returns whether a full snapshot shares its files with the store, and so takes no space. */
-    public boolean sharesFiles() {
-        return machine instanceof CheckpointStateMachine;
-    }
-
-    public @Nullable CheckpointStore checkpoints() {
-        return durable == null ? null : durable.checkpoints();
-    }
-
-    private SnapshotSource fullState() throws IOException {
-        CheckpointStore checkpoints = checkpoints();
-        return checkpoints == null ? machine.snapshot() : checkpoints.capture();
-    }
-
     /**
-     * Enqueues a checkpoint whose files a download may reuse. The callback gets null if there is
-     * none.
+     * Enqueues a capture whose files a download may reuse. The callback gets null if there is none.
      */
-    public void captureFiles(Consumer<@Nullable CapturedCheckpoint> then) {
+    public void captureForReuse(Consumer<@Nullable SnapshotSource> then) {
         queue.execute(
                 () -> {
                     if (durable == null || durable.isObsolete() || !applier.isRunning()) {
@@ -133,7 +122,7 @@ public final class StateSnapshots {
                     } else {
                         captureNow(
                                 false,
-                                state -> then.accept((CapturedCheckpoint) state.application()),
+                                state -> then.accept(state.application()),
                                 cause -> then.accept(null));
                     }
                 });
@@ -156,7 +145,7 @@ public final class StateSnapshots {
         load.capturing(true);
         CapturedState captured;
         try {
-            captured = new CapturedState(applier.state().save(), byReference ? null : fullState());
+            captured = new CapturedState(applier.state().save(), byReference ? null : strategy.capture());
         } catch (Throwable e) {
             failed.accept(e);
             return;
@@ -173,11 +162,11 @@ public final class StateSnapshots {
      *
      * @param then runs on the apply thread if the restore succeeds
      */
-    public void restore(SnapshotStore store, SnapshotMeta meta, Runnable then) {
-        queue.execute(() -> restoreNow(store, meta, then));
+    public void restore(SnapshotMeta meta, Runnable then) {
+        queue.execute(() -> restoreNow(meta, then));
     }
 
-    private void restoreNow(SnapshotStore store, SnapshotMeta meta, Runnable then) {
+    private void restoreNow(SnapshotMeta meta, Runnable then) {
         if (!applier.isRunning()) {
             return;
         }
@@ -185,8 +174,8 @@ public final class StateSnapshots {
         try {
             Fault fault =
                     new SnapshotRestorer(
-                                    group, machine, durable, applier.state(), applier.longCalls())
-                            .restore(store, meta);
+                                    group, strategy, durable, applier.state(), applier.longCalls())
+                            .restore(meta);
             if (fault == null) {
                 applier.restored(meta.position().index());
                 then.run();
@@ -208,8 +197,8 @@ public final class StateSnapshots {
     public void syncDurableState() throws IOException {
         syncing.lock();
         try {
-            if (syncFailed) { // a checkpoint and a snapshot by reference sync from different
-                // threads
+            // A checkpoint and a snapshot by reference sync from different threads.
+            if (syncFailed) {
                 throw new IOException("an earlier sync of the store has failed");
             }
             if (durable != null) {

@@ -27,7 +27,7 @@ import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 
 /** A state machine's checkpoint. Closing deletes it, unless it has become a snapshot. */
-public final class CapturedCheckpoint implements SnapshotSource {
+final class CapturedCheckpoint implements SnapshotSource {
     final Path directory;
     private final CheckpointStateMachine machine;
     private final CRC32C body = new CRC32C();
@@ -44,7 +44,7 @@ public final class CapturedCheckpoint implements SnapshotSource {
     }
 
     /** Returns the progress of computing the checksums. Thread-safe. */
-    public long readBytes() {
+    long readBytes() {
         return bodyBytes.get();
     }
 

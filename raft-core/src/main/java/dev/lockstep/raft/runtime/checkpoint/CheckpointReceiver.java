@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * download may reuse: those of an abandoned download, and briefly a checkpoint of the local store.
  * Confined to the receive loop.
  */
-public final class CheckpointReceiver {
+final class CheckpointReceiver {
     static final String DOWNLOAD = "download";
     static final String SPARE = "spare";
 
@@ -144,14 +144,14 @@ public final class CheckpointReceiver {
     /**
      * Returns whether the last chunk completed the manifest, so that {@link #reuse} must follow.
      */
-    public boolean needsLocalFiles() {
+    boolean needsLocalFiles() {
         return needsLocalFiles;
     }
 
     /**
      * Starts looking for the manifest's files among the spare ones and those of a local checkpoint.
      */
-    public void reuse(@Nullable CapturedCheckpoint local) throws IOException {
+    void reuse(@Nullable CapturedCheckpoint local) throws IOException {
         needsLocalFiles = false;
         if (local != null) {
             keepAsSpare(local.directory);
@@ -163,7 +163,7 @@ public final class CheckpointReceiver {
     /**
      * Works on the last chunk. Returns the next offset to fetch, or -1 if it must be called again.
      */
-    public long advance() throws IOException {
+    long advance() throws IOException {
         Layout layout = download == null ? null : download.layout();
         if (download == null || layout == null) {
             return received;
@@ -243,7 +243,7 @@ public final class CheckpointReceiver {
     }
 
     /** Deletes the files of abandoned downloads. */
-    public void deleteUnused() throws IOException {
+    void deleteUnused() throws IOException {
         if (refused) {
             abandon();
         }

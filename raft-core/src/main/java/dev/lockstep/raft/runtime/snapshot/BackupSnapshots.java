@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.snapshot;
 
+import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.model.GroupId;
@@ -9,7 +10,6 @@ import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.runtime.backup.BackupStream;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.spi.SnapshotReader;
-import dev.lockstep.raft.spi.SnapshotStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ import java.util.function.LongSupplier;
 final class BackupSnapshots {
     private final GroupId group;
     private final SnapshotOwner replica;
-    private final SnapshotStore store;
+    private final SnapshotStrategy store;
     private final Executor writeLoop;
     private final LongSupplier lostIndex;
     private final BiConsumer<Long, Exception> onLost;
@@ -46,7 +46,7 @@ final class BackupSnapshots {
     BackupSnapshots(
             GroupId group,
             SnapshotOwner replica,
-            SnapshotStore store,
+            SnapshotStrategy store,
             Executor writeLoop,
             LongSupplier lostIndex,
             BiConsumer<Long, Exception> onLost) {
@@ -108,7 +108,7 @@ final class BackupSnapshots {
     /** Returns false if a new snapshot is needed. Runs on the write loop. */
     private boolean respond(BackupRequest<?> request, long atLeast) {
         try {
-            for (SnapshotId id : store.list(group)) {
+            for (SnapshotId id : store.list()) {
                 if (id.position().index() >= atLeast && openIfFull(request, id)) {
                     return true;
                 }
@@ -133,7 +133,7 @@ final class BackupSnapshots {
         Consumer<Exception> lost =
                 cause -> replica.post(() -> onLost.accept(id.position().index(), cause));
         SnapshotMeta meta;
-        try (InputStream in = store.open(group, id)) {
+        try (InputStream in = store.open(id)) {
             meta = new SnapshotReader(in, "snapshot " + id).meta();
         } catch (IOException e) {
             lost.accept(e);
@@ -143,7 +143,7 @@ final class BackupSnapshots {
             return false;
         }
         request.succeed(
-                new BackupStream(request.header(group, meta, id), id, store.open(group, id), lost));
+                new BackupStream(request.header(group, meta, id), id, store.open(id), lost));
         return true;
     }
 }

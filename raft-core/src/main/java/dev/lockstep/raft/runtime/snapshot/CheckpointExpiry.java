@@ -1,10 +1,11 @@
 package dev.lockstep.raft.runtime.snapshot;
 
+import java.util.function.Consumer;
+import dev.lockstep.raft.runtime.strategy.ExpiringFiles;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.runtime.apply.StateSnapshots;
-import dev.lockstep.raft.runtime.checkpoint.CheckpointStore;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import java.io.Closeable;
 import java.io.IOException;
@@ -23,7 +24,7 @@ final class CheckpointExpiry {
     private static final int TIMEOUTS = 60;
 
     private final SnapshotOwner replica;
-    private final CheckpointStore store;
+    private final ExpiringFiles store;
     private final StateSnapshots applied;
     private final Executor writeLoop;
     private final Executor receiveLoop;
@@ -37,7 +38,7 @@ final class CheckpointExpiry {
      */
     CheckpointExpiry(
             SnapshotOwner replica,
-            CheckpointStore store,
+            ExpiringFiles store,
             StateSnapshots applied,
             Executor writeLoop,
             Executor receiveLoop,
@@ -48,6 +49,14 @@ final class CheckpointExpiry {
         this.writeLoop = writeLoop;
         this.receiveLoop = receiveLoop;
         this.sync = sync;
+    }
+
+    /** Reports the checkpoints of an earlier replica, and starts to expire what it has left. */
+    void resume(Consumer<SnapshotMeta> found) {
+        if (store.hadFiles()) {
+            store.published().forEach(found);
+            onActivity();
+        }
     }
 
     /** Reports that files may have been added or abandoned. */
@@ -74,14 +83,14 @@ final class CheckpointExpiry {
             return;
         }
         isScheduled = false;
-        for (CheckpointStore.Unused unused : store.unused()) {
+        for (ExpiringFiles.Unused unused : store.unused()) {
             // A downloaded checkpoint is the only copy until the store has restored and synced it.
             applied.ifApplied(
                     unused.rest().position().index(),
                     () -> writeLoop.execute(() -> syncAndExpire(unused)));
         }
         if (!wasActive) {
-            receiveLoop.execute(() -> delete(store.receiver()::deleteUnused));
+            receiveLoop.execute(() -> delete(store::deleteAbandonedDownloads));
         }
         if (wasActive || replica.isDownloading() || !store.published().isEmpty()) {
             schedule();
@@ -89,7 +98,7 @@ final class CheckpointExpiry {
         wasActive = false;
     }
 
-    private void syncAndExpire(CheckpointStore.Unused unused) {
+    private void syncAndExpire(ExpiringFiles.Unused unused) {
         if (sync.test(unused.rest())) {
             replica.post(
                     () -> {

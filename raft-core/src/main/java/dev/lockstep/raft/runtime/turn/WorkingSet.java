@@ -36,7 +36,7 @@ public final class WorkingSet {
                     """
                     Replica CoreDriver AnnouncedRole ReplicaEffects ReplicaMessages ReplicaSender
                     ReplicaProposals ReplicaReads OfferPause ReplicaLogWrites ReplicaMemory
-                    ReplicaQuiescence ReplicaMeter
+                    ReplicaQuiescence ReplicaMeter TurnSlot
                     ReplicaSnapshots LeaderDuties DeadlineTimer AppendThrottle GroupAccount SyncGate
                     ApplyTracker ApplyHandoff Applier ApplyQueue EventCollector AppendedProposals
                     LocalProposals GroupContext GroupView LogClockSync LogClock

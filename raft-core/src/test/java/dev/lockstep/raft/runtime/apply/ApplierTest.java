@@ -425,9 +425,8 @@ class ApplierTest {
                         List.of(new ReplicaId(NodeId.of("n1"), new UUID(1, 1))),
                         List.of(),
                         List.of());
-        applier.newSnapshots()
+        applier.newSnapshots(broken)
                 .restore(
-                        broken,
                         new SnapshotMeta(new LogPosition(2, 7), 0, members, 100),
                         () -> applied.add(7L));
         apply(applier, List.of(entry(8, EntryKind.COMMAND, "a")), new Proposal[] {proposal(7)});

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.apply;
 
+import dev.lockstep.raft.runtime.strategy.StreamStrategy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.applied.AppliedState;
@@ -223,8 +224,8 @@ class DurableApplierTest {
         DurableMachineState durable =
                 new DurableMachineState(store, empty, new SessionResultNotes(), false);
         SnapshotRestorer restorer =
-                new SnapshotRestorer(GROUP, store, durable, new AppliedState(), new LongCalls());
-        assertThat(restorer.restore(snapshots, meta)).isNull();
+                new SnapshotRestorer(GROUP, new StreamStrategy(GROUP, snapshots, store), durable, new AppliedState(), new LongCalls());
+        assertThat(restorer.restore(meta)).isNull();
         assertThat(store.notes).containsOnlyKeys(DurableMachineState.POSITION_KEY);
         assertThat(PositionNote.decode(store.notes.firstEntry().getValue()).reached())
                 .isEqualTo(meta.position());

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.apply;
 
+import dev.lockstep.raft.runtime.strategy.MemoryStrategy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -63,8 +64,8 @@ class SnapshotRestorerTest {
     private @Nullable Fault restored(StateMachine machine, int readable) {
         Store store = new Store(readable);
         Fault fault =
-                new SnapshotRestorer(GROUP, machine, null, new AppliedState(), new LongCalls())
-                        .restore(store, META);
+                new SnapshotRestorer(GROUP, new MemoryStrategy(GROUP, store, machine), null, new AppliedState(), new LongCalls())
+                        .restore(META);
         assertThat(store.setAside).as("the snapshot may be intact").isFalse();
         return fault;
     }
@@ -96,11 +97,11 @@ class SnapshotRestorerTest {
                         () ->
                                 new SnapshotRestorer(
                                                 GROUP,
-                                                new Machine(false),
+new MemoryStrategy(GROUP, store, new Machine(false)),
                                                 null,
                                                 new AppliedState(),
                                                 new LongCalls())
-                                        .restore(store, META))
+                                        .restore(META))
                 .isInstanceOf(OutOfMemoryError.class);
         assertThat(store.setAside).isFalse();
     }

@@ -1,5 +1,10 @@
 package dev.lockstep.raft.runtime.checkpoint;
 
+import java.util.function.Consumer;
+import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.runtime.strategy.StreamStrategy;
+import dev.lockstep.raft.runtime.strategy.Receipt;
+import dev.lockstep.raft.runtime.strategy.ExpiringFiles;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.PartialSnapshot;
@@ -10,8 +15,6 @@ import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.PrivateFiles;
 import dev.lockstep.raft.spi.SnapshotStore;
-import java.io.Closeable;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -24,13 +27,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshot store of one replica of a {@link CheckpointStateMachine}. A full snapshot is a
+ * The snapshots of one replica of a {@link CheckpointStateMachine}. A full snapshot is a
  * checkpoint, plus a snapshot by reference in the host's store. Readers see an ordinary packed
  * snapshot that is never written, so backups and hosts of any release can use it. A receiver that
  * knows its manifest unpacks it on arrival.
  */
-public final class CheckpointStore implements SnapshotStore {
-    private final SnapshotStore store;
+public final class CheckpointStrategy extends StreamStrategy implements ExpiringFiles {
     private final CheckpointStateMachine machine;
     private final Checkpoints checkpoints;
     private final CheckpointReceiver receiver;
@@ -38,9 +40,9 @@ public final class CheckpointStore implements SnapshotStore {
     private final boolean hadFiles;
 
     /** Reads the state machine's checkpoint directory, and changes nothing. */
-    public CheckpointStore(GroupId group, SnapshotStore store, CheckpointStateMachine machine)
+    public CheckpointStrategy(GroupId group, SnapshotStore store, CheckpointStateMachine machine)
             throws IOException {
-        this.store = store;
+        super(group, store, machine);
         this.machine = machine;
         Path root =
                 Directories.resolve(
@@ -59,26 +61,33 @@ public final class CheckpointStore implements SnapshotStore {
         checkpoints.deleteLeftovers();
     }
 
-    /** Returns whether an earlier replica left anything in the directory. */
+    @Override
+    public ExpiringFiles expiringFiles() {
+        return this;
+    }
+
+    @Override
     public boolean hadFiles() {
         return hadFiles;
     }
 
-    public CheckpointReceiver receiver() {
-        return receiver;
+    @Override
+    public void deleteAbandonedDownloads() throws IOException {
+        receiver.deleteUnused();
     }
 
-    /** Returns the metadata of the checkpoints, oldest first. Does not block. */
+    @Override
     public List<SnapshotMeta> published() {
         return checkpoints.all().stream().map(one -> one.meta).toList();
     }
 
+    /** Returns whether the snapshot at a position has a checkpoint. */
     public boolean has(LogPosition position) {
         return checkpoints.at(position) != null;
     }
 
-    /** Takes a checkpoint. Called on the apply thread. */
-    public CapturedCheckpoint capture() throws IOException {
+    @Override
+    public SnapshotSource capture() throws IOException {
         FileTrees.create(checkpoints.root);
         Path directory = PrivateFiles.createDirectory(checkpoints.newName(Checkpoints.CAPTURED));
         try {
@@ -95,50 +104,44 @@ public final class CheckpointStore implements SnapshotStore {
         }
     }
 
-    /**
-     * Publishes a checkpoint of a store that has been synced since.
-     *
-     * @param sessions writes the snapshot without its application state
-     */
-    public SnapshotId write(
-            GroupId group, SnapshotMeta meta, Content sessions, CapturedCheckpoint captured)
+    @Override
+    public boolean needsSyncToWrite(SnapshotMeta meta) {
+        return true;
+    }
+
+    /** A checkpoint shares its files with the store. */
+    @Override
+    public long copyBytes(long stateBytes) {
+        return 0;
+    }
+
+    @Override
+    public SnapshotId write(SnapshotMeta meta, @Nullable SnapshotSource captured, Contents contents)
             throws IOException {
-        Layout layout = captured.describe(group, meta, sessions);
+        if (!(captured instanceof CapturedCheckpoint files)) {
+            return checkpoints.write(meta, contents.whole());
+        }
+        SnapshotStore.Content sessions = contents.sessions(files::readBytes);
+        Layout layout = files.describe(group, meta, sessions);
         checkpoints.publish(layout, meta, sessions::isWanted);
         return layout.id;
     }
 
+    /** Links a checkpoint's files, and reads the stream only if they are not verified yet. */
     @Override
-    public SnapshotId write(GroupId group, SnapshotMeta meta, Content content) throws IOException {
-        return checkpoints.write(meta, content);
-    }
-
-    /**
-     * Restores the state machine from an open snapshot.
-     *
-     * @param state the snapshot's application state, which is read only to verify it
-     */
-    public void restore(SnapshotId id, InputStream state) throws IOException {
+    public boolean restore(SnapshotId id, InputStream state) throws IOException {
         Checkpoints.Published found = find(id);
-        if (found == null) { // replaced since it was opened
-            machine.restore(new DataInputStream(state));
-            return;
+        if (found == null) { // packed, or replaced since it was opened
+            return super.restore(id, state);
         }
         if (!found.isVerified) {
             state.transferTo(OutputStream.nullOutputStream());
         }
         machine.restoreCheckpoint(found.layout.files());
+        return false;
     }
 
-    /**
-     * A checkpoint that nothing reads.
-     *
-     * @param rest the snapshot that remains without it
-     * @param files deletes it when closed
-     */
-    public record Unused(SnapshotMeta rest, Closeable files) {}
-
-    /** Returns the checkpoints that have not been opened since the last call. Does not block. */
+    @Override
     public List<Unused> unused() {
         List<Unused> unused = new ArrayList<>();
         for (Checkpoints.Published one : checkpoints.all()) {
@@ -157,7 +160,7 @@ public final class CheckpointStore implements SnapshotStore {
     }
 
     @Override
-    public List<SnapshotId> list(GroupId group) throws IOException {
+    public List<SnapshotId> list() throws IOException {
         List<SnapshotId> all = new ArrayList<>();
         for (SnapshotId id : store.list(group)) {
             Checkpoints.Published found = checkpoints.at(id.position());
@@ -167,21 +170,20 @@ public final class CheckpointStore implements SnapshotStore {
     }
 
     @Override
-    public InputStream open(GroupId group, SnapshotId id) throws IOException {
+    public InputStream open(SnapshotId id) throws IOException {
         Checkpoints.Published found = find(id);
         return found == null ? store.open(group, id) : found.open(0);
     }
 
-    /**
-     * Opens a snapshot for its sessions, so that a corrupt checkpoint cannot stop an intact store.
-     */
-    public InputStream openSessions(GroupId group, SnapshotId id) throws IOException {
+    /** Opens only the reference, so that a corrupt checkpoint cannot stop an intact store. */
+    @Override
+    public InputStream openSessions(SnapshotId id) throws IOException {
         return store.open(
                 group, Objects.requireNonNullElse(checkpoints.referenceAt(id.position()), id));
     }
 
     @Override
-    public Payload read(GroupId group, SnapshotId id, long offset, int maxBytes)
+    public Payload read(SnapshotId id, long offset, int maxBytes)
             throws IOException {
         Checkpoints.Published found = find(id);
         if (found == null) {
@@ -193,15 +195,30 @@ public final class CheckpointStore implements SnapshotStore {
         }
     }
 
-    /** Accepts a chunk, which {@link CheckpointReceiver#advance} then stores. */
+    /** A checkpoint goes to another directory, and its receiver checks the space there. */
     @Override
-    public void receive(GroupId group, SnapshotId id, long offset, Payload bytes)
-            throws IOException {
+    public Receipt receive(SnapshotId id, long offset, Payload bytes) throws IOException {
         receiver.receive(id, offset, bytes);
+        return receiver.needsLocalFiles() ? new Receipt.NeedsLocalState(this::reuse) : unpack();
+    }
+
+    private Receipt reuse(@Nullable SnapshotSource local) throws IOException {
+        receiver.reuse((CapturedCheckpoint) local);
+        return unpack();
+    }
+
+    private Receipt unpack() throws IOException {
+        long next = receiver.advance();
+        return next < 0 ? new Receipt.Unfinished(this::unpack) : new Receipt.Stored(next);
     }
 
     @Override
-    public @Nullable SnapshotMeta prove(GroupId group, SnapshotId id) throws IOException {
+    public void discardFailedDownload() throws IOException {
+        abandon();
+    }
+
+    @Override
+    public @Nullable SnapshotMeta prove(SnapshotId id) throws IOException {
         return receiver.prove(id);
     }
 
@@ -211,34 +228,45 @@ public final class CheckpointStore implements SnapshotStore {
     }
 
     @Override
-    public long usableBytes() throws IOException {
-        return store.usableBytes();
-    }
-
-    @Override
-    public void abandon(GroupId group) throws IOException {
+    public void abandon() throws IOException {
         receiver.abandon();
     }
 
     @Override
-    public void suspend(GroupId group) throws IOException {
+    public void suspend() throws IOException {
         receiver.suspend();
         store.suspend(group);
     }
 
     @Override
-    public @Nullable PartialSnapshot interrupted(GroupId group) {
+    public @Nullable PartialSnapshot interrupted() {
         return interrupted != null ? interrupted : store.interrupted(group);
     }
 
     @Override
-    public void delete(GroupId group, LogPosition position) throws IOException {
+    public SnapshotMeta asStored(SnapshotMeta recovered) {
+        return has(recovered.position()) ? recovered.ofTheLog() : recovered;
+    }
+
+    @Override
+    public boolean keepsOlder(SnapshotId id, Consumer<SnapshotMeta> found) {
+        return has(id.position()) || super.keepsOlder(id, found);
+    }
+
+    /** A power loss can bring back a checkpoint's reference, which then relies on the store. */
+    @Override
+    public boolean needsSyncToDelete(LogPosition position) {
+        return has(position);
+    }
+
+    @Override
+    public void delete(LogPosition position) throws IOException {
         store.delete(group, position);
         checkpoints.remove(checkpoints.at(position));
     }
 
     @Override
-    public void setAside(GroupId group, LogPosition position) throws IOException {
+    public void setAside(LogPosition position) throws IOException {
         store.setAside(group, position);
         checkpoints.remove(checkpoints.at(position));
     }

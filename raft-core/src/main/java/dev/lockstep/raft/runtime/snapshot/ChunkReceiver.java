@@ -1,5 +1,8 @@
 package dev.lockstep.raft.runtime.snapshot;
 
+import java.io.Closeable;
+import dev.lockstep.raft.runtime.strategy.Receipt;
+import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.core.event.SnapshotTask;
@@ -10,12 +13,8 @@ import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.apply.StateSnapshots;
-import dev.lockstep.raft.runtime.checkpoint.CheckpointReceiver;
-import dev.lockstep.raft.runtime.checkpoint.CheckpointStore;
-import dev.lockstep.raft.runtime.files.CopySpace;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
-import dev.lockstep.raft.spi.SnapshotStore;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -25,13 +24,13 @@ import org.slf4j.Logger;
  * Stores and verifies incoming snapshot chunks on the receive loop. It uses no snapshot loop, so a
  * slow local snapshot cannot delay another group's transfer. Called on the core loop.
  */
-final class ChunkTransfer {
-    private static final Logger LOG = Loggers.of(ChunkTransfer.class);
+final class ChunkReceiver {
+    private static final Logger LOG = Loggers.of(ChunkReceiver.class);
 
     private final GroupId group;
     private final SnapshotOwner replica;
     private final GroupLogger log;
-    private final SnapshotStore store;
+    private final SnapshotStrategy store;
     private final StateSnapshots applied;
     private final Executor receiveLoop;
     private final DownloadAdmission admission;
@@ -42,11 +41,10 @@ final class ChunkTransfer {
     /** The last snapshot that did not fit on the disk. Confined to the receive loop. */
     private @Nullable SnapshotId lastOutOfSpace;
 
-    ChunkTransfer(
+    ChunkReceiver(
             GroupId group,
             SnapshotOwner replica,
             GroupLogger log,
-            SnapshotStore store,
             StateSnapshots applied,
             Executor receiveLoop,
             DownloadAdmission admission,
@@ -56,14 +54,14 @@ final class ChunkTransfer {
         this.group = group;
         this.replica = replica;
         this.log = log;
-        this.store = store;
+        this.store = applied.strategy();
         this.applied = applied;
         this.receiveLoop = receiveLoop;
     }
 
     void storeChunk(SnapshotTask.StoreChunk task) {
         admission.storeStarted();
-        receive(task.id(), () -> store(task));
+        receive(task.id(), () -> proceed(task.id(), store.receive(task.id(), task.offset(), task.bytes())));
     }
 
     /**
@@ -99,36 +97,15 @@ final class ChunkTransfer {
         @Nullable SnapshotEvent run() throws IOException;
     }
 
-    private @Nullable SnapshotEvent store(SnapshotTask.StoreChunk task) throws IOException {
-        // A checkpoint goes to another directory, and its receiver checks the space there.
-        if (task.offset() == 0 && applied.isDurable() && !(store instanceof CheckpointStore)) {
-            store.abandon(group);
-            CopySpace.check(task.id().bytes(), 0, store.usableBytes());
+    private @Nullable SnapshotEvent proceed(SnapshotId id, Receipt receipt) {
+        if (receipt instanceof Receipt.Unfinished unfinished) {
+            return continueWith(id, () -> proceed(id, unfinished.next().run()));
         }
-        store.receive(group, task.id(), task.offset(), task.bytes());
-        SnapshotId id = task.id();
-        if (!(store instanceof CheckpointStore checkpoints)) {
-            return stored(id, task.offset() + task.bytes().size());
+        if (receipt instanceof Receipt.NeedsLocalState needs) {
+            applied.captureForReuse(local -> receive(id, () -> proceed(id, needs.next().run(local))));
+            return null;
         }
-        CheckpointReceiver receiver = checkpoints.receiver();
-        if (!receiver.needsLocalFiles()) {
-            return unpack(id, receiver);
-        }
-        applied.captureFiles(
-                local ->
-                        receive(
-                                id,
-                                () -> {
-                                    receiver.reuse(local);
-                                    return unpack(id, receiver);
-                                }));
-        return null;
-    }
-
-    private @Nullable SnapshotEvent unpack(SnapshotId id, CheckpointReceiver receiver)
-            throws IOException {
-        long next = receiver.advance();
-        return next < 0 ? continueWith(id, () -> unpack(id, receiver)) : stored(id, next);
+        return stored(id, ((Receipt.Stored) receipt).nextOffset());
     }
 
     private @Nullable SnapshotEvent stored(SnapshotId id, long bytes) {
@@ -143,21 +120,19 @@ final class ChunkTransfer {
     }
 
     private @Nullable SnapshotEvent verify(SnapshotId id) throws IOException {
-        SnapshotMeta meta = store.prove(group, id);
+        SnapshotMeta meta = store.prove(id);
         return meta == null
                 ? continueWith(id, () -> verify(id))
                 : new SnapshotEvent.Received(id, meta);
     }
 
     private SnapshotEvent unusable(SnapshotId id, Throwable cause) {
-        if (cause instanceof DiskFullException && applied.isDurable()) {
+        if (cause instanceof DiskFullException && store.hasOwnStore()) {
             replica.post(() -> finding.report(cause));
         }
         if (!(cause instanceof DiskFullException)) {
             log.warn(LOG, "{}: discarding the fetched data of snapshot {}", group, id, cause);
-            if (store instanceof CheckpointStore) {
-                endDownload(false);
-            }
+            endDownload(store::discardFailedDownload);
             if (cause instanceof StorageException named
                     && named.fault().code() == Fault.Code.SNAPSHOT_CORRUPT) {
                 return new SnapshotEvent.Corrupt(id);
@@ -170,21 +145,17 @@ final class ChunkTransfer {
     }
 
     void abandon(SnapshotTask.Abandon task) {
-        receiveLoop.execute(() -> endDownload(false));
+        receiveLoop.execute(() -> endDownload(store::abandon));
     }
 
     /** Leaves a partial download to the group's next replica. */
     void suspend() {
-        receiveLoop.execute(() -> endDownload(true));
+        receiveLoop.execute(() -> endDownload(store::suspend));
     }
 
-    private void endDownload(boolean mayResume) {
+    private void endDownload(Closeable end) {
         try {
-            if (mayResume) {
-                store.suspend(group);
-            } else {
-                store.abandon(group);
-            }
+            end.close();
         } catch (IOException | RuntimeException e) {
             log.warn(LOG, "{}: could not delete a partial snapshot", group, e);
         }

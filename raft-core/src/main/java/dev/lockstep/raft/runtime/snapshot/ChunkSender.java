@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.snapshot;
 
+import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.SnapshotChunk;
@@ -8,7 +9,6 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.spi.SnapshotReader;
-import dev.lockstep.raft.spi.SnapshotStore;
 import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -29,12 +29,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Chunks are compressed on the loop that verifies files, because the read loop also reads the
  * log for lagging followers.
  */
-final class ChunkReader {
+final class ChunkSender {
     private static final int VERIFY_STEP_BYTES = 256 << 10;
 
     private final GroupId group;
     private final SnapshotOwner replica;
-    private final SnapshotStore store;
+    private final SnapshotStrategy store;
     private final SnapshotMemory memory;
     private final Executor readLoop;
     private final Executor verifyLoop;
@@ -47,10 +47,10 @@ final class ChunkReader {
     private volatile boolean ended;
 
     /** Creates a reader that passes a lost snapshot's index to {@code onLost} on the core loop. */
-    ChunkReader(
+    ChunkSender(
             GroupId group,
             SnapshotOwner replica,
-            SnapshotStore store,
+            SnapshotStrategy store,
             SnapshotMemory memory,
             Executor readLoop,
             Executor verifyLoop,
@@ -136,7 +136,7 @@ final class ChunkReader {
     }
 
     private SnapshotId find(long index) throws IOException {
-        for (SnapshotId id : store.list(group)) {
+        for (SnapshotId id : store.list()) {
             if (id.position().index() == index) {
                 return id;
             }
@@ -145,7 +145,7 @@ final class ChunkReader {
     }
 
     private Payload read(SnapshotId id, long offset, int maxBytes) throws IOException {
-        Payload bytes = store.read(group, id, offset, maxBytes);
+        Payload bytes = store.read(id, offset, maxBytes);
         if (bytes.size() == 0) {
             throw new EOFException(
                     "it is truncated: no data at offset " + offset + " of " + id.bytes());
@@ -209,7 +209,7 @@ final class ChunkReader {
         /** Returns whether another step has been scheduled. */
         private boolean step() throws IOException {
             if (reader == null) {
-                file = store.open(group, id);
+                file = store.open(id);
                 reader = new SnapshotReader(file, "snapshot " + id);
             }
             if (!reader.readOn(VERIFY_STEP_BYTES)) {
