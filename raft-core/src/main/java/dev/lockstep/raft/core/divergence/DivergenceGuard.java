@@ -53,7 +53,7 @@ public final class DivergenceGuard {
         StateHash mine = counterpartOf(verdict.agreed());
         StateHash.Part part = verdict.part();
         // Earlier versions also send verdicts on the sessions.
-        if (mine != null && Checkpoint.difference(mine, verdict.agreed()) == part) {
+        if (mine != null && HashRound.difference(mine, verdict.agreed()) == part) {
             distrusted = true;
             transitions.halt(fault(part, mine, verdict.agreed()));
         }

@@ -46,8 +46,8 @@ public final class StateComparison {
     private final ProgressTracker followers;
     private final DivergenceGuard divergence;
 
-    /** The latest checkpoints by scheme and index. */
-    private final Map<Long, TreeMap<Long, Checkpoint>> schemes = new TreeMap<>();
+    /** The latest rounds by scheme and index. */
+    private final Map<Long, TreeMap<Long, HashRound>> schemes = new TreeMap<>();
 
     /** The replicas that have been sent a verdict, and so may halt at any time. */
     private final Set<ReplicaId> convicted = new TreeSet<>();
@@ -77,35 +77,35 @@ public final class StateComparison {
         if (!configurations.membership().contains(from)) {
             return;
         }
-        TreeMap<Long, Checkpoint> checkpoints =
+        TreeMap<Long, HashRound> rounds =
                 schemes.computeIfAbsent(hash.scheme(), scheme -> new TreeMap<>());
-        Checkpoint checkpoint = checkpoints.computeIfAbsent(hash.index(), Checkpoint::new);
-        checkpoint.add(from, hash);
-        if (checkpoints.size() > KEPT) {
-            checkpoints.pollFirstEntry(); // possibly the new one, if the replica lags
+        HashRound round = rounds.computeIfAbsent(hash.index(), HashRound::new);
+        round.add(from, hash);
+        if (rounds.size() > KEPT) {
+            rounds.pollFirstEntry(); // possibly the new one, if the replica lags
         }
-        if (checkpoint.differ(any -> true)) {
-            judge(checkpoint, checkpoints.tailMap(hash.index(), false).values());
-        } else if (silentVoters(checkpoint).isEmpty()) {
-            agree(checkpoint, hash);
+        if (round.differ(any -> true)) {
+            judge(round, rounds.tailMap(hash.index(), false).values());
+        } else if (silentVoters(round).isEmpty()) {
+            agree(round, hash);
         }
     }
 
-    private void agree(Checkpoint checkpoint, StateHash any) {
-        if (checkpoint.sessionsDiffer() && !hasReportedResults) {
+    private void agree(HashRound round, StateHash any) {
+        if (round.sessionsDiffer() && !hasReportedResults) {
             hasReportedResults = true;
-            announce(checkpoint, Outcome.RESULTS_DIFFER, List.of());
+            announce(round, Outcome.RESULTS_DIFFER, List.of());
         }
-        if (Checkpoint.hasMachine(any)) {
-            announce(checkpoint, Outcome.AGREED, List.of());
+        if (HashRound.hasMachine(any)) {
+            announce(round, Outcome.AGREED, List.of());
         }
     }
 
-    private void judge(Checkpoint checkpoint, Collection<Checkpoint> later) {
+    private void judge(HashRound round, Collection<HashRound> later) {
         Map<ReplicaId, StateVerdict> verdicts = new TreeMap<>();
         List<ReplicaId> needed = new ArrayList<>();
-        for (ReplicaId replica : checkpoint.replicas()) {
-            StateVerdict verdict = verdictOn(replica, checkpoint);
+        for (ReplicaId replica : round.replicas()) {
+            StateVerdict verdict = verdictOn(replica, round);
             if (verdict == null) {
                 continue;
             }
@@ -115,20 +115,20 @@ public final class StateComparison {
             verdicts.put(replica, verdict);
         }
         for (ReplicaId replica : verdicts.keySet()) {
-            if (leavesQuorum(replica, checkpoint)) {
+            if (leavesQuorum(replica, round)) {
                 convicted.add(replica);
             } else {
                 needed.add(replica);
             }
         }
-        List<ReplicaId> silent = silentVoters(checkpoint);
+        List<ReplicaId> silent = silentVoters(round);
         if (!needed.isEmpty()) {
-            announce(checkpoint, Outcome.NEEDED_FOR_QUORUM, needed);
+            announce(round, Outcome.NEEDED_FOR_QUORUM, needed);
         } else if (!verdicts.isEmpty()) {
-            announce(checkpoint, Outcome.OUTVOTED, List.copyOf(verdicts.keySet()));
+            announce(round, Outcome.OUTVOTED, List.copyOf(verdicts.keySet()));
         } else {
             announce(
-                    checkpoint, silent.isEmpty() ? Outcome.NO_MAJORITY : Outcome.UNDECIDED, silent);
+                    round, silent.isEmpty() ? Outcome.NO_MAJORITY : Outcome.UNDECIDED, silent);
         }
         verdicts.keySet().removeAll(needed);
         StateVerdict own = verdicts.remove(env.self());
@@ -139,33 +139,33 @@ public final class StateComparison {
     }
 
     /** Returns the verdict on a replica that differs from a majority, or null. */
-    private @Nullable StateVerdict verdictOn(ReplicaId replica, Checkpoint checkpoint) {
-        StateHash own = checkpoint.of(replica);
+    private @Nullable StateVerdict verdictOn(ReplicaId replica, HashRound round) {
+        StateHash own = round.of(replica);
         for (Part part : List.of(Part.LOG, Part.MACHINE)) {
-            StateHash agreed = checkpoint.majority(configurations.membership(), part);
-            if (own != null && agreed != null && Checkpoint.difference(own, agreed) == part) {
+            StateHash agreed = round.majority(configurations.membership(), part);
+            if (own != null && agreed != null && HashRound.difference(own, agreed) == part) {
                 return new StateVerdict(terms.current(), part, agreed);
             }
         }
         return null;
     }
 
-    private boolean isInMajority(ReplicaId replica, Checkpoint checkpoint) {
-        StateHash own = checkpoint.of(replica);
-        StateHash agreed = checkpoint.majority(configurations.membership(), Part.MACHINE);
+    private boolean isInMajority(ReplicaId replica, HashRound round) {
+        StateHash own = round.of(replica);
+        StateHash agreed = round.majority(configurations.membership(), Part.MACHINE);
         return own != null
                 && agreed != null
-                && Checkpoint.hasMachine(own)
-                && Checkpoint.difference(own, agreed) == null;
+                && HashRound.hasMachine(own)
+                && HashRound.difference(own, agreed) == null;
     }
 
     /** Returns whether the other running voters are a quorum, with a full replica to lead it. */
-    private boolean leavesQuorum(ReplicaId leaving, Checkpoint checkpoint) {
+    private boolean leavesQuorum(ReplicaId leaving, HashRound round) {
         Predicate<ReplicaId> remains =
                 voter ->
                         !voter.equals(leaving)
                                 && isRunning(voter)
-                                && hasResponded(voter, checkpoint);
+                                && hasResponded(voter, round);
         return fullVoters().anyMatch(remains)
                 && Quorum.reached(configurations.membership(), voter -> remains.test(voter) ? 1 : 0)
                         > 0;
@@ -177,9 +177,9 @@ public final class StateComparison {
                 && (follower == null ? replica.equals(env.self()) : !followers.isMissing(follower));
     }
 
-    private boolean hasResponded(ReplicaId voter, Checkpoint checkpoint) {
+    private boolean hasResponded(ReplicaId voter, HashRound round) {
         Progress follower = followers.of(voter);
-        return follower == null || follower.match() > 0 || checkpoint.of(voter) != null;
+        return follower == null || follower.match() > 0 || round.of(voter) != null;
     }
 
     private Stream<ReplicaId> fullVoters() {
@@ -188,23 +188,23 @@ public final class StateComparison {
                 .filter(member -> membership.isVoter(member) && !member.isWitness());
     }
 
-    private List<ReplicaId> silentVoters(Checkpoint checkpoint) {
+    private List<ReplicaId> silentVoters(HashRound round) {
         return fullVoters()
-                .filter(voter -> checkpoint.of(voter) == null && !convicted.contains(voter))
+                .filter(voter -> round.of(voter) == null && !convicted.contains(voter))
                 .toList();
     }
 
-    private void announce(Checkpoint checkpoint, Outcome outcome, List<ReplicaId> replicas) {
-        if (outcome != checkpoint.outcome) {
-            boolean isFirstAlarm = outcome.isAlarm() && !checkpoint.alarmed;
-            checkpoint.outcome = outcome;
-            checkpoint.alarmed |= isFirstAlarm;
+    private void announce(HashRound round, Outcome outcome, List<ReplicaId> replicas) {
+        if (outcome != round.outcome) {
+            boolean isFirstAlarm = outcome.isAlarm() && !round.alarmed;
+            round.outcome = outcome;
+            round.alarmed |= isFirstAlarm;
             outbox.add(
                     new Effect.StatesCompared(
-                            checkpoint.index,
+                            round.index,
                             outcome,
                             replicas,
-                            outcome == Outcome.AGREED ? "" : checkpoint.evidence(),
+                            outcome == Outcome.AGREED ? "" : round.evidence(),
                             isFirstAlarm));
         }
     }
@@ -220,7 +220,7 @@ public final class StateComparison {
         Standing standing =
                 !hasOthers
                         ? Standing.CLEARED
-                        : checkpoints()
+                        : rounds()
                                 .filter(each -> each.index > afterIndex)
                                 .sorted(Comparator.comparingLong(each -> -each.index))
                                 .map(each -> standing(replica, each))
@@ -235,38 +235,38 @@ public final class StateComparison {
         return standing;
     }
 
-    private Standing standing(ReplicaId replica, Checkpoint checkpoint) {
-        StateHash own = checkpoint.of(replica);
-        if (own == null || !Checkpoint.hasMachine(own)) {
+    private Standing standing(ReplicaId replica, HashRound round) {
+        StateHash own = round.of(replica);
+        if (own == null || !HashRound.hasMachine(own)) {
             return Standing.PENDING;
         }
-        if (isInMajority(replica, checkpoint)) {
+        if (isInMajority(replica, round)) {
             return Standing.CLEARED;
         }
-        if (verdictOn(replica, checkpoint) != null) {
+        if (verdictOn(replica, round) != null) {
             return Standing.DIFFERS;
         }
-        if (fullVoters().anyMatch(voter -> isRunning(voter) && !hasReported(voter, checkpoint))) {
+        if (fullVoters().anyMatch(voter -> isRunning(voter) && !hasReported(voter, round))) {
             return Standing.PENDING;
         }
         Predicate<ReplicaId> isOther = each -> !each.equals(replica);
-        boolean standsOut = checkpoint.differ(any -> true) && !checkpoint.differ(isOther);
+        boolean standsOut = round.differ(any -> true) && !round.differ(isOther);
         // Of two that have both just opened, neither is known to be right, and one must serve.
         boolean winsTie =
                 replica.equals(env.self())
-                        && checkpoint.replicas().stream()
+                        && round.replicas().stream()
                                 .filter(isOther)
                                 .allMatch(asking::contains);
         return standsOut && !winsTie ? Standing.DIFFERS : Standing.CLEARED;
     }
 
-    /** Returns whether a replica has reported a hash of any scheme at the checkpoint's index. */
-    private boolean hasReported(ReplicaId replica, Checkpoint checkpoint) {
-        return checkpoints()
-                .anyMatch(each -> each.index == checkpoint.index && each.of(replica) != null);
+    /** Returns whether a replica has reported a hash of any scheme at the round's index. */
+    private boolean hasReported(ReplicaId replica, HashRound round) {
+        return rounds()
+                .anyMatch(each -> each.index == round.index && each.of(replica) != null);
     }
 
-    private Stream<Checkpoint> checkpoints() {
+    private Stream<HashRound> rounds() {
         return schemes.values().stream().flatMap(each -> each.values().stream());
     }
 }

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The hashes of one scheme that the replicas have reported for one index. */
-final class Checkpoint {
+final class HashRound {
     final long index;
 
     private final TreeMap<ReplicaId, StateHash> reports = new TreeMap<>();
@@ -24,7 +24,7 @@ final class Checkpoint {
     /** Whether a difference was announced. */
     boolean alarmed;
 
-    Checkpoint(long index) {
+    HashRound(long index) {
         this.index = index;
     }
 
