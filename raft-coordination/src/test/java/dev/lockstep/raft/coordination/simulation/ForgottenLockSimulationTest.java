@@ -1,5 +1,11 @@
 package dev.lockstep.raft.coordination.simulation;
 
+import org.junit.jupiter.api.BeforeEach;
+import org.slf4j.LoggerFactory;
+import ch.qos.logback.core.read.ListAppender;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.Level;
 import static dev.lockstep.raft.coordination.simulation.CoordinationSimulation.LEASE_TTL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -26,8 +32,27 @@ class ForgottenLockSimulationTest {
     private final SimulatedClient holder = simulation.client();
     private final SimulatedClient other = simulation.client();
 
+    private final Logger logger =
+            (Logger) LoggerFactory.getLogger("dev.lockstep.raft.coordination.ThreadHolds");
+    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+
+    @BeforeEach
+    void recordLog() {
+        log.start();
+        logger.setLevel(Level.WARN);
+        logger.addAppender(log);
+    }
+
+    private void assertWarned(String lock, String advice) {
+        assertThat(log.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .anySatisfy(text -> assertThat(text).contains("unlocking " + lock, advice));
+    }
+
     @AfterEach
     void close() {
+        logger.detachAppender(log);
+        logger.setLevel(null);
         simulation.close();
     }
 
@@ -173,6 +198,7 @@ class ForgottenLockSimulationTest {
         simulation.pass(LEASE_TTL.multipliedBy(3));
         assertThat(next).isNotDone();
         assertThat(permit.isHeld()).isTrue();
+        assertWarned("job", "stays held");
     }
 
     /** Returns whether the lock passes on after its thread has used it and ended. */
@@ -198,6 +224,7 @@ class ForgottenLockSimulationTest {
     void lockWhoseTokenOrLossIsInUseOutlivesItsThreadByDefault() throws InterruptedException {
         assertThat(passesOn(holder, "token", FencedLock::token)).isFalse();
         assertThat(passesOn(holder, "lost", lock -> assertThat(lock.lost()).isNotDone())).isFalse();
+        assertWarned("token", "set releaseLocksOfEndedThreads to true");
         assertThat(passesOn(holder, "checked", FencedLock::isHeldByCurrentThread)).isTrue();
         SimulatedClient releasing =
                 simulation.client(
