@@ -3,6 +3,7 @@ package dev.lockstep.raft.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.HistoryWorld.Host;
+import dev.lockstep.raft.core.membership.Lineage;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.FoundingState.Commands;
 import dev.lockstep.raft.message.FoundingState.Topic;
@@ -196,6 +197,86 @@ class HistorySimulationTest {
         // Once the other group has grown, it is no longer a single stray host.
         member.receive(id(4, 2), new FoundingState(List.of(), founding(2, 3), true));
         assertThat(member.core.role()).isEqualTo(Role.HALTED);
+    }
+
+    // ---- a recovered history ----
+
+    private static final Founding LOST = founding(1, 1, 2, 3);
+    private static final Founding RECOVERED =
+            new Founding(
+                    new UUID(Lineage.next(LOST.uuid(), -1), 2),
+                    Membership.ofVoters(List.of(id(1, 2))),
+                    true);
+
+    private static Host startWithData(HistoryWorld world, ReplicaId id, Founding founding) {
+        return world.start(id, new SimDisk(founding, new HardState(7, null), List.of(DATA)));
+    }
+
+    private static List<Host> startLostMajority(HistoryWorld world) {
+        return List.of(startWithData(world, id(2, 1), LOST), startWithData(world, id(3, 1), LOST));
+    }
+
+    @Test
+    void lostMajorityHaltsWhenItMeetsTheRecoveredGroup() {
+        for (boolean electsFirst : new boolean[] {false, true}) {
+            eachSeed(
+                    3,
+                    world -> {
+                        Host survivor = startWithData(world, id(1, 2), RECOVERED);
+                        world.settle();
+                        survivor.isolated = electsFirst;
+                        List<Host> lost = startLostMajority(world);
+                        if (electsFirst) {
+                            world.settle();
+                            assertThat(world.leaders()).hasSize(2);
+                            survivor.isolated = false;
+                            world.connectAll();
+                        }
+                        world.settle();
+                        lost.forEach(host -> assertHalted(host, "drop-group"));
+                        assertServes(world, List.of(survivor));
+                    });
+        }
+    }
+
+    @Test
+    void groupThatNeverLostItsQuorumSurvivesAMistakenRecovery() {
+        eachSeed(
+                3,
+                world -> {
+                    List<Host> healthy = startLostMajority(world);
+                    world.settle();
+                    Host mistaken = startWithData(world, id(1, 2), RECOVERED);
+                    world.settle();
+                    assertHalted(mistaken, "another group of the same name");
+                    assertThat(mistaken.hasLed).isFalse();
+                    assertServes(world, healthy);
+                });
+    }
+
+    /** Version 0.5 halts if the other side claims all of its members. */
+    @Test
+    void recoveredGroupClaimsTheNodesThatServeItsPredecessor() {
+        CoreProbe survivor =
+                CoreProbe.recover(
+                        id(1, 2),
+                        new SimDisk(RECOVERED, new HardState(7, null), List.of(DATA)),
+                        List.of());
+        survivor.passDeadlines(3);
+        survivor.syncAll();
+        assertThat(survivor.core.role()).isEqualTo(Role.LEADER);
+        List<NodeId> all = LOST.initial().voters().stream().map(ReplicaId::node).toList();
+        for (List<NodeId> serving : List.of(List.<NodeId>of(), all)) {
+            survivor.receive(
+                    id(2, 1),
+                    new FoundingState(List.of(), LOST, true, serving, Commands.SOME, Topic.RECORD));
+            survivor.syncAll();
+        }
+        assertThat(survivor.core.fault()).isNull();
+        assertThat(survivor.sentTo(id(2, 1).node(), FoundingState.class))
+                .last()
+                .extracting(FoundingState::serving)
+                .isEqualTo(all);
     }
 
     // ---- a history without commands ----

@@ -44,6 +44,7 @@ final class HistoryWorld {
         private RaftCore core;
         private long nowNanos;
         boolean hasLed;
+        boolean isolated;
         Fault warning;
 
         private Host(ReplicaId id, SimDisk disk) {
@@ -129,7 +130,8 @@ final class HistoryWorld {
         }
 
         private void transmit(Effect.Send send) {
-            if (!partitioned) {
+            Host to = hosts.get(send.to().node());
+            if (!partitioned && !isolated && (to == null || !to.isolated)) {
                 network.add(new Flight(id, send.to().node(), send.message()));
             }
         }

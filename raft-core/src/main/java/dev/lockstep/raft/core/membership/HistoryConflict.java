@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The connected replicas that have another history of the group, and the rule for who continues.
@@ -19,6 +20,9 @@ import java.util.TreeSet;
  * nothing of value. A replica that cannot tell assumes that its own history has some, and the other
  * side waits for a replica that can. A version that does not report commands does not yield for
  * lack of them, so its history counts as having some.
+ *
+ * <p>A history yields to one that was {@linkplain Lineage recovered} from it, unless only the
+ * earlier one has a leader: then its quorum was not lost, and hosts are counted.
  *
  * <p>Otherwise a replica continues only if its side has more hosts than the other. The other side
  * consists of the hosts that reported another history, and their members if they have a leader. A
@@ -77,7 +81,37 @@ final class HistoryConflict {
                 .anyMatch(commands -> commands == Commands.SOME || commands == Commands.UNREPORTED);
     }
 
-    boolean mustHalt(Founding held, Membership membership, Commands own) {
+    private static boolean hasLeader(Report report) {
+        List<NodeId> serving = report.state().serving();
+        return serving != null && !serving.isEmpty();
+    }
+
+    /** Returns the report of a recovered history that this one yields to, or null. */
+    private @Nullable Report successor(Founding held, boolean hasLeader) {
+        for (Report report : reports.values()) {
+            if (report.commands() == Commands.SOME
+                    && Lineage.succeeds(report.founding().uuid(), held.uuid())
+                    && (hasLeader(report) || !hasLeader)) {
+                return report;
+            }
+        }
+        return null;
+    }
+
+    /** Returns the members that serve a history from which this one was recovered. */
+    List<NodeId> supersededMembers(Founding held) {
+        return reports.values().stream()
+                .filter(report -> Lineage.succeeds(held.uuid(), report.founding().uuid()))
+                .map(report -> report.state().serving())
+                .filter(Objects::nonNull)
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    boolean mustHalt(Founding held, Membership membership, Commands own, boolean hasLeader) {
+        if (successor(held, hasLeader) != null) {
+            return true;
+        }
         if (own == Commands.NONE && mayHaveCommands()) {
             return true;
         }
@@ -87,6 +121,11 @@ final class HistoryConflict {
         TreeSet<NodeId> claimed = new TreeSet<>();
         for (Report report : reports.values()) {
             if (own != Commands.NONE && !countsAsHavingCommands(report.founding())) {
+                continue;
+            }
+            if (own != Commands.NONE
+                    && Lineage.succeeds(held.uuid(), report.founding().uuid())
+                    && (hasLeader || !hasLeader(report))) {
                 continue;
             }
             List<NodeId> serving = report.state().serving();
@@ -136,7 +175,23 @@ final class HistoryConflict {
                 > initial.voters().size();
     }
 
-    Fault fault(Founding held, Commands own) {
+    Fault fault(Founding held, Commands own, boolean hasLeader) {
+        Report successor = successor(held, hasLeader);
+        if (successor != null) {
+            return new Fault(
+                    Fault.Code.FOUNDING_MISMATCH,
+                    self
+                            + " has "
+                            + describe(held)
+                            + ", but the group was recovered without it: "
+                            + successor.from()
+                            + " has "
+                            + describe(successor.founding())
+                            + ". This replica has stopped; nothing was erased, and it may hold"
+                            + " writes that the recovered group lacks. Stop this host, run"
+                            + " 'lockstep storage drop-group' for this group, start the host, and"
+                            + " add it through a membership change. Its other groups keep their data.");
+        }
         List<String> others =
                 reports.values().stream()
                         .map(report -> report.from() + " has " + describe(report.founding()))
@@ -156,7 +211,8 @@ final class HistoryConflict {
                         + " was erased. Choose the history to keep. Stop the hosts of the others,"
                         + " move their directories aside, start them with empty ones and add them"
                         + " through a membership change. On the hosts that you keep, run"
-                        + " 'lockstep storage clear-fault'. To restore one backup on several nodes, use 'lockstep storage"
+                        + " 'lockstep storage clear-fault'. If the hosts have other groups, use 'lockstep storage"
+                        + " drop-group' instead of empty directories. To restore one backup on several nodes, use 'lockstep storage"
                         + " restore --voters'.");
     }
 

@@ -158,7 +158,7 @@ public final class HistoryGuard {
         if (!bootstrap.isComplete()) {
             return bootstrap.state(isResponse);
         }
-        List<NodeId> serving = knownLeader.replica() != null ? members() : List.of();
+        List<NodeId> serving = knownLeader.replica() != null ? claimedNodes() : List.of();
         return bootstrap.state(isResponse, serving, knownCommands());
     }
 
@@ -171,8 +171,19 @@ public final class HistoryGuard {
                 : Commands.POSSIBLE;
     }
 
-    private List<NodeId> members() {
-        return configurations.membership().replicas().stream().map(ReplicaId::node).toList();
+    /**
+     * Returns the members' nodes. A recovered history also claims those that still serve its
+     * predecessor, so that they halt even on a version that only counts hosts.
+     */
+    private List<NodeId> claimedNodes() {
+        TreeSet<NodeId> nodes = new TreeSet<>(supersededMembers());
+        configurations.membership().replicas().forEach(member -> nodes.add(member.node()));
+        return List.copyOf(nodes);
+    }
+
+    private List<NodeId> supersededMembers() {
+        Founding held = bootstrap.held();
+        return conflict == null || held == null ? List.of() : conflict.supersededMembers(held);
     }
 
     /** Compares the sender's history with this one, and returns whether this replica halted. */
@@ -192,11 +203,13 @@ public final class HistoryGuard {
             announcedCommands = knownCommands();
         }
         boolean isNew = !conflict.includes(from);
+        List<NodeId> claimed = supersededMembers();
         conflict.heard(from, theirs);
         if (decide(conflict)) {
             return true;
         }
-        if (isNew && theirs.answer()) { // an announcement gets no reply otherwise
+        // An announcement gets no reply otherwise.
+        if (theirs.answer() && (isNew || !claimed.equals(supersededMembers()))) {
             outbox.sendDurably(from, state(true));
         }
         return false;
@@ -239,9 +252,10 @@ public final class HistoryGuard {
             return false;
         }
         Commands own = knownCommands();
-        boolean halts = known.mustHalt(held, configurations.membership(), own);
+        boolean hasLeader = knownLeader.replica() != null;
+        boolean halts = known.mustHalt(held, configurations.membership(), own, hasLeader);
         if (halts) {
-            transitions.halt(known.fault(held, own));
+            transitions.halt(known.fault(held, own, hasLeader));
             known.replicas().forEach(other -> outbox.sendAfterHalt(other, state(true)));
         }
         if (own != Commands.SOME && known.mayHaveCommands()) {
