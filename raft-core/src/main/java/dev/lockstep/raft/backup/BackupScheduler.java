@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -43,8 +44,8 @@ final class BackupScheduler {
     private volatile boolean stopped;
     private boolean historiesKnown;
 
-    /** A good set, and its start on the monotonic clock. */
-    private record GoodSet(StoredSet set, long startedNanos) {}
+    /** A good set, its start on the monotonic clock, and its groups. */
+    private record GoodSet(StoredSet set, long startedNanos, Set<GroupId> groups) {}
 
     BackupScheduler(RaftHost host, BackupPolicy policy, Clock clock) {
         this.host = host;
@@ -67,6 +68,11 @@ final class BackupScheduler {
                 good == null ? null : good.set().path(),
                 good == null ? null : good.set().started(),
                 lastFailure);
+    }
+
+    Set<GroupId> savedGroups() {
+        GoodSet good = lastGood;
+        return good == null ? Set.of() : good.groups();
     }
 
     void stop() {
@@ -159,7 +165,7 @@ final class BackupScheduler {
         long ageMillis = clock.wallMillis() - set.started().toEpochMilli();
         // A set from the future has an unknown age, so it is due for replacement.
         long ageNanos = TimeUnit.MILLISECONDS.toNanos(ageMillis < 0 ? intervalMillis : ageMillis);
-        lastGood = new GoodSet(set, clock.nanoTime() - ageNanos);
+        lastGood = new GoodSet(set, clock.nanoTime() - ageNanos, Set.copyOf(set.savedGroups()));
     }
 
     private void backUpIfDue() throws IOException, InterruptedException {
@@ -198,7 +204,7 @@ final class BackupScheduler {
                 }
                 StoredSet set = unfinished.renameTo(StoredSet.State.GOOD);
                 lastFailure = null;
-                lastGood = new GoodSet(set, nanos);
+                lastGood = new GoodSet(set, nanos, Set.copyOf(result.saved().keySet()));
                 LOG.info("{}: saved {} groups to {}", node, result.saved().size(), set.path());
                 archive.retain(keep, result.saved());
             } finally {

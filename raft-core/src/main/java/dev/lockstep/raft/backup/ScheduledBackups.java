@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * builder.extension(ScheduledBackups.to(directory).interval(Duration.ofHours(1)).build());
  * }</pre>
  *
+ * <p>A set has only its host's groups, and names those of other hosts that it lacks.
+ *
  * <p>Each host writes to its own subdirectory, {@code CLUSTER@NODE}. All I/O runs on one thread of
  * this extension, so a full, missing or hung volume affects only the backups. On a volume that the
  * host's storage uses too, a set fails rather than take the space that the storage needs.
@@ -54,6 +56,25 @@ public final class ScheduledBackups implements HostExtension {
                 ? running.status()
                 : new BackupStatus(
                         policy.directory(), policy.interval(), Duration.ZERO, null, null, null);
+    }
+
+    /**
+     * Returns the groups in the last good set, or none if there is no such set. Does not block.
+     *
+     * @since 0.6
+     */
+    public Set<GroupId> savedGroups() {
+        BackupScheduler running = scheduler;
+        return running == null ? Set.of() : running.savedGroups();
+    }
+
+    /**
+     * Returns the groups that {@link Builder#except} leaves out.
+     *
+     * @since 0.6
+     */
+    public Set<GroupId> exceptedGroups() {
+        return policy.except();
     }
 
     @Override

@@ -4,11 +4,14 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.node.Backup;
 import dev.lockstep.raft.node.BackupSet;
+import dev.lockstep.raft.node.ClusterGroups;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.runtime.backup.BackupManifest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -52,6 +55,8 @@ final class SetWriter {
 
     /** Writes the set, and continues after a group that cannot supply a backup. */
     Result write(Path directory) throws IOException, InterruptedException {
+        // Asked first, so that a group that is created during the run does not count as lacking.
+        ClusterGroups cluster = host.clusterGroups();
         Set<GroupId> groups = new HashSet<>();
         // Listed before and after the open ones, because a group may open or close in between.
         host.unopened().forEach(replica -> groups.add(replica.group()));
@@ -81,11 +86,30 @@ final class SetWriter {
                         "this host has no group with state to save. If it is a witness or a"
                                 + " standby, schedule backups on the other hosts only");
             }
-            set.complete(List.of());
+            set.complete(whatIsLacking(cluster));
             return new Result(saved, null);
         } finally {
             inFlight.forEach(request -> abandon(request.backup()));
         }
+    }
+
+    /** Names the groups that only other hosts can save, and the hosts that may have more. */
+    private List<String> whatIsLacking(ClusterGroups cluster) {
+        List<String> warnings = new ArrayList<>();
+        cluster.hosts()
+                .forEach(
+                        (group, nodes) -> {
+                            if (!saved.containsKey(group) && !policy.except().contains(group)) {
+                                warnings.add(BackupManifest.lacksWarning(group, nodes));
+                            }
+                        });
+        if (!cluster.silent().isEmpty()) {
+            warnings.add(
+                    "the set may lack groups of "
+                            + cluster.silent()
+                            + ", which were unreachable or run a release that cannot list them");
+        }
+        return warnings;
     }
 
     private void request(BackupSet set, GroupId id) {

@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.runtime.HostInspector;
 import dev.lockstep.raft.runtime.HostRuntime;
 import dev.lockstep.raft.runtime.group.GroupHandle;
+import dev.lockstep.raft.runtime.opening.GroupCensus;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.MemoryBudget;
@@ -91,6 +92,18 @@ public abstract class HostOperations {
      */
     public Map<String, String> attributes(NodeId node) {
         return runtime.attributes().of(node);
+    }
+
+    /**
+     * Asks the other hosts which groups they store. Waits up to two election timeouts for each
+     * reply, so do not call it from a listener, a callback or a state machine.
+     *
+     * @throws InterruptedException if the thread is interrupted while it waits
+     * @since 0.6
+     */
+    public ClusterGroups clusterGroups() throws InterruptedException {
+        GroupCensus.Result result = runtime.census().take();
+        return new ClusterGroups(result.hosts(), result.silent());
     }
 
     // ---- status and health ----

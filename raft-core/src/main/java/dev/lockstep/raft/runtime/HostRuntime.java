@@ -26,6 +26,7 @@ import dev.lockstep.raft.runtime.monitor.GuardedMetrics;
 import dev.lockstep.raft.runtime.monitor.MetricsListener;
 import dev.lockstep.raft.runtime.monitor.RecentErrors;
 import dev.lockstep.raft.runtime.monitor.ResourceReports;
+import dev.lockstep.raft.runtime.opening.GroupCensus;
 import dev.lockstep.raft.runtime.opening.GroupOpener;
 import dev.lockstep.raft.runtime.opening.GroupOptions;
 import dev.lockstep.raft.runtime.opening.HostGroups;
@@ -107,6 +108,7 @@ public final class HostRuntime {
     private final LoopPlacement placement;
     private final HostGroups groups;
     private final WitnessGroups witnesses;
+    private final GroupCensus census;
     private final AttributeExchange attributes;
     private final HostDrain drain;
     private final LoopWatch watch;
@@ -282,6 +284,7 @@ public final class HostRuntime {
                         open,
                         hostLoops.first(),
                         new GroupNames(hostLoops.first(), self, open));
+        census = new GroupCensus(hostLoops.first(), store, parts.peers().nodes(), open.values());
         resources.add(
                 new StoredResources(
                         store, sessions, hostLoops.first().snapshotTurns(), open.values()));
@@ -305,6 +308,7 @@ public final class HostRuntime {
                                 hostLoops.first().failureDetector(),
                                 attributes,
                                 witnesses,
+                                census,
                                 store,
                                 writer.faults(),
                                 memory,
@@ -425,6 +429,10 @@ public final class HostRuntime {
 
     public WitnessGroups witnesses() {
         return witnesses;
+    }
+
+    public GroupCensus census() {
+        return census;
     }
 
     public HostInspector inspector() {

@@ -13,6 +13,7 @@ import dev.lockstep.raft.runtime.health.Refusals;
 import dev.lockstep.raft.runtime.liveness.HostFailureDetector;
 import dev.lockstep.raft.runtime.log.FaultRecorder;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.opening.GroupCensus;
 import dev.lockstep.raft.runtime.turn.CoreLoop;
 import dev.lockstep.raft.runtime.witness.WitnessGroups;
 import dev.lockstep.raft.spi.Envelope;
@@ -42,6 +43,7 @@ final class TransportReceiver implements Transport.Receiver {
     private final HostFailureDetector failureDetector;
     private final AttributeExchange attributes;
     private final WitnessGroups witnesses;
+    private final GroupCensus census;
     private final LogStore store;
     private final FaultRecorder faults;
     private final MemoryBudget memory;
@@ -56,6 +58,7 @@ final class TransportReceiver implements Transport.Receiver {
             HostFailureDetector failureDetector,
             AttributeExchange attributes,
             WitnessGroups witnesses,
+            GroupCensus census,
             LogStore store,
             FaultRecorder faults,
             MemoryBudget memory,
@@ -65,6 +68,7 @@ final class TransportReceiver implements Transport.Receiver {
         this.failureDetector = failureDetector;
         this.attributes = attributes;
         this.witnesses = witnesses;
+        this.census = census;
         this.store = store;
         this.faults = faults;
         this.memory = memory;
@@ -121,7 +125,7 @@ final class TransportReceiver implements Transport.Receiver {
     @Override
     public void received(Envelope envelope) {
         failureDetector.heard(envelope.from().node());
-        if (witnesses.consumes(envelope)) {
+        if (witnesses.consumes(envelope) || census.consumes(envelope)) {
             return;
         }
         if (envelope.message() instanceof FoundingState probe && !loops.isOpen(envelope.group())) {

@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.backup;
 
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.runtime.files.BusyFiles;
 import dev.lockstep.raft.runtime.files.PortableNames;
 import dev.lockstep.raft.spi.Directories;
@@ -24,6 +25,7 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 
 /**
@@ -49,6 +51,7 @@ public record BackupManifest(
 
     private static final String SIGNATURE = "lockstep-backup-set ";
     private static final String VERSION = "1";
+    private static final String ELSEWHERE = " is not in this set: it is on ";
     private static final int MAX_BYTES = 256 << 20;
     private static final HexFormat HEX = HexFormat.of();
 
@@ -70,6 +73,22 @@ public record BackupManifest(
                     Long.parseLong(words[2]),
                     HexFormat.fromHexDigits(words[3]));
         }
+    }
+
+    /**
+     * Returns the warning that names a group of other hosts. It is no field of its own, so that
+     * earlier releases read the manifest and print it.
+     */
+    public static String lacksWarning(GroupId group, List<NodeId> hosts) {
+        return "group "
+                + group
+                + ELSEWHERE
+                + hosts.stream().map(NodeId::value).collect(Collectors.joining(", "));
+    }
+
+    /** Returns whether a warning is a {@link #lacksWarning}. */
+    public static boolean isLacksWarning(String warning) {
+        return warning.startsWith("group ") && warning.contains(ELSEWHERE);
     }
 
     /** Returns whether a directory has a manifest, valid or not. */
