@@ -126,7 +126,7 @@ public final class ClusterChecks {
     /** Each host checks its own schedule. Hosts keep no record of manual backups. */
     private static void backups(ClusterFacts cluster, Findings out) {
         if (cluster.nodes().values().stream().anyMatch(each -> each.facts().backup().scheduled())) {
-            out.add(null, ok("backup", "a node schedules backups"));
+            out.add(null, BackupCoverage.check(cluster));
         } else if (cluster.missing().isEmpty()) {
             out.add(
                     null,

@@ -49,7 +49,8 @@ public final class FactsCollector {
                 limit.isPresent()
                         ? new NodeFacts.Descriptors(FileDescriptors.countOpen(), limit.getAsLong())
                         : null,
-                certificates);
+                certificates,
+                BackupReporter.groups(host));
     }
 
     private static NodeFacts.Certificate describe(
