@@ -210,7 +210,7 @@ final class CutCommand {
                                 hardState,
                                 ReplicaData.of(part.store(), group, replica, part.last()));
             }
-            copyFaults();
+            copyFaults(directory, into, terminal);
             made.finish(
                     directory.path(),
                     AuditRecord.now(what + ", from " + directory.path() + " into " + into));
@@ -219,7 +219,8 @@ final class CutCommand {
     }
 
     /** The copy holds the same state, so the faults that were recorded for it still apply. */
-    private void copyFaults() throws IOException {
+    static void copyFaults(DataDirectory directory, Path into, Terminal terminal)
+            throws IOException {
         List<String> names = StorageInspection.faultFiles(directory.view());
         for (String name : names) {
             Path copy = PrivateFiles.createFile(NewDirectory.unfinished(into).resolve(name));

@@ -85,6 +85,7 @@ final class RecoverCommand {
             if (replicas.isEmpty()) {
                 throw new RefusedException("there is no group to recover; nothing was changed");
             }
+            warnOfOtherGroups(replicas);
             terminal.print(
                     "This will create %s for node %s of the new cluster %s, as the "
                             + "only voter of %s. %s will be retired: its files are kept, but no"
@@ -177,8 +178,17 @@ final class RecoverCommand {
         }
     }
 
-    private void printConsequences(GroupId group, RecoveredReplica replica) {
-        Configuration members = InspectCommand.membership(replica);
+    /** One directory shows neither the other hosts' groups nor which groups have a quorum. */
+    private void warnOfOtherGroups(Map<GroupId, RecoveredReplica> replicas) {
+        terminal.print(
+                "Warning: the cluster may have other groups, which this directory lacks. The new"
+                        + " cluster has only %s, and every other group starts empty in it. If some"
+                        + " groups still have a quorum or are on other hosts, cancel and use"
+                        + " 'recover-group', which leaves them alone.",
+                replicas.keySet());
+    }
+
+    static void printLoss(Terminal terminal, GroupId group, RecoveredReplica replica) {
         terminal.print(
                 "group '%s': %s holds entries up to index %d, in term %d; members were %s",
                 group,
@@ -190,6 +200,10 @@ final class RecoverCommand {
                 "  LOST: every entry after index %d that was committed without this "
                         + "replica, even though clients were told that it was durable.",
                 replica.lastIndex());
+    }
+
+    private void printConsequences(GroupId group, RecoveredReplica replica) {
+        printLoss(terminal, group, replica);
         terminal.print(
                 "  Unacknowledged entries up to that index will take effect. Indexes "
                         + "after %d will be reused in a higher term. If you use the index alone"
@@ -200,6 +214,11 @@ final class RecoverCommand {
                     "  KEEP THIS NODE'S STORE: the state is in the state machine's own store, not"
                             + " in this directory. Start the other hosts with empty stores.");
         }
+        printRole(terminal, replica);
+    }
+
+    static void printRole(Terminal terminal, RecoveredReplica replica) {
+        Configuration members = InspectCommand.membership(replica);
         if (members != null && !members.membership().voters().contains(replica.id())) {
             terminal.print(
                     "  This replica is NOT A VOTER, so any entry may be missing. Use "

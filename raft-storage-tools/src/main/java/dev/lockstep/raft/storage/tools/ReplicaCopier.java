@@ -38,6 +38,7 @@ final class ReplicaCopier {
     private long timestampMillis;
     private @Nullable Founding provisional;
     private UUID uuid = UUID.randomUUID();
+    private boolean forgetsMembers;
 
     ReplicaCopier(LogStore target, GroupId group) {
         this.target = target;
@@ -53,6 +54,15 @@ final class ReplicaCopier {
     /** Sets the UUID of the new group. */
     ReplicaCopier withUuid(UUID history) {
         uuid = history;
+        return this;
+    }
+
+    /**
+     * Removes the former members from the new group's log. A replica trusts every member that its
+     * log mentions, so one that can still connect could otherwise become its leader.
+     */
+    ReplicaCopier withoutFormerMembers() {
+        forgetsMembers = true;
         return this;
     }
 
@@ -124,10 +134,21 @@ final class ReplicaCopier {
                 entries -> {
                     List<Entry> moved = new ArrayList<>(entries.size());
                     for (Entry entry : entries) {
-                        moved.add(renumbering.move(entry));
+                        moved.add(withMembership(renumbering.move(entry), membership));
                     }
                     append(moved);
                 });
+    }
+
+    private Entry withMembership(Entry entry, @Nullable Membership membership) {
+        return !forgetsMembers || membership == null || entry.kind() != EntryKind.CONFIGURATION
+                ? entry
+                : new Entry(
+                        entry.term(),
+                        entry.index(),
+                        entry.kind(),
+                        entry.timestampMillis(),
+                        MembershipFormat.encode(membership));
     }
 
     private void pad(long padding, long term, long time) throws IOException {

@@ -3,16 +3,17 @@ package dev.lockstep.raft.storage.tools;
 import dev.lockstep.raft.applied.Renumbering;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.Founding;
-import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.runtime.backup.BackupHeader;
 import dev.lockstep.raft.runtime.backup.BackupReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Creates a host of a new cluster from backups, one per group. */
@@ -23,7 +24,7 @@ final class RestoreCommand {
      */
     static final long DEFAULT_PADDING = 1_000_000;
 
-    private static final long MAX_PADDING = 20_000_000;
+    static final long MAX_PADDING = 20_000_000;
 
     private final Terminal terminal;
     private final RestoreSources sources;
@@ -41,6 +42,7 @@ final class RestoreCommand {
     private record GroupPlan(
             Path file,
             BackupReader backup,
+            RestoreVoters voters,
             Renumbering renumbering,
             long floor,
             long padding,
@@ -77,6 +79,7 @@ final class RestoreCommand {
             return new GroupPlan(
                     file,
                     backup,
+                    voters,
                     renumbering,
                     floor,
                     jumps ? 0 : floor,
@@ -107,31 +110,59 @@ final class RestoreCommand {
      */
     void run(
             ClusterId cluster,
-            RestoreVoters voters,
+            RestorePlacement placement,
             @Nullable List<String> witnesses,
             @Nullable Long indexFloor,
             @Nullable Long termFloor,
             boolean yes)
             throws IOException {
         NewDirectory.check(into);
-        TreeMap<GroupId, GroupPlan> groups = new TreeMap<>();
+        List<GroupPlan> groups = new ArrayList<>();
         for (BackupReader backup : sources.open()) {
-            Path file = backup.file();
-            GroupPlan raised = GroupPlan.of(backup, voters, indexFloor, termFloor);
+            GroupPlan raised =
+                    GroupPlan.of(backup, placement.of(backup.header()), indexFloor, termFloor);
             checkName(cluster, raised.header());
-            voters.refuseWitnesses(witnesses, raised.header());
-            GroupPlan other = groups.put(raised.header().group(), raised);
-            if (other != null) {
-                throw new RefusedException(
-                        other.file()
-                                + " and "
-                                + file
-                                + " are both backups of group '"
-                                + raised.header().group()
-                                + "'. Nothing was changed. Specify one backup per group.");
-            }
+            raised.voters().refuseWitnesses(witnesses, raised.header());
+            groups.add(raised);
         }
-        groups.values().forEach(each -> printPlan(each, voters));
+        groups.forEach(each -> printPlan(each, placement));
+        placement.warnOfChange(terminal, groups.stream().map(GroupPlan::header).toList());
+        if (placement.keeps()) {
+            restoreOwnGroups(cluster, placement.self(), groups, yes);
+        } else {
+            restoreAll(cluster, placement.common(), groups, yes);
+        }
+    }
+
+    private void restoreOwnGroups(
+            ClusterId cluster, NodeId self, List<GroupPlan> groups, boolean yes)
+            throws IOException {
+        List<GroupPlan> own = groups.stream().filter(each -> each.voters().includesSelf()).toList();
+        Set<NodeId> nodes = new TreeSet<>();
+        groups.forEach(each -> nodes.addAll(each.voters().all()));
+        if (own.isEmpty()) {
+            terminal.print(
+                    "Warning: node %s is a full voter of none of the groups, so it starts without"
+                            + " any. The voters are on %s.",
+                    self, nodes);
+        }
+        terminal.print(
+                "This will restore into %s as cluster %s, with node %s as a voter of %d of %d groups."
+                        + " Every write acknowledged after the backups is lost. The old cluster's"
+                        + " hosts must stay down.",
+                into, cluster, self, own.size(), groups.size());
+        terminal.confirm(yes);
+        make(cluster, self, own);
+        terminal.print(
+                "Created %s. The restore is recorded in its file '%s'. Run the same command with the"
+                        + " same backups on each of %s, then start them all. A group serves once all"
+                        + " its voters have opened it.",
+                into, AuditRecord.FILE, nodes);
+    }
+
+    private void restoreAll(
+            ClusterId cluster, RestoreVoters voters, List<GroupPlan> groups, boolean yes)
+            throws IOException {
         terminal.print(
                 "This will restore into %s as cluster %s, with %s."
                         + " Every write acknowledged after the backup is lost. The old "
@@ -141,7 +172,7 @@ final class RestoreCommand {
             terminal.print("Restore on this node only. To restore on every node, add --voters.");
         }
         terminal.confirm(yes);
-        make(cluster, voters, groups);
+        make(cluster, voters.self(), groups);
         if (!voters.isAlone()) {
             terminal.print(
                     "Created %s. The restore is recorded in its file '%s'. Run the same command"
@@ -169,11 +200,11 @@ final class RestoreCommand {
         }
     }
 
-    private void make(ClusterId cluster, RestoreVoters voters, Map<GroupId, GroupPlan> groups)
-            throws IOException {
+    private void make(ClusterId cluster, NodeId self, List<GroupPlan> groups) throws IOException {
         StringBuilder auditTexts = new StringBuilder();
-        try (NewDirectory made = NewDirectory.ofNewCluster(into, cluster, voters.self())) {
-            for (GroupPlan each : groups.values()) {
+        try (NewDirectory made = NewDirectory.ofNewCluster(into, cluster, self)) {
+            for (GroupPlan each : groups) {
+                RestoreVoters voters = each.voters();
                 String auditText = auditText(each, cluster, voters);
                 auditTexts.append(auditTexts.isEmpty() ? "" : "; ").append(auditText);
                 ReplicaCopier copier =
@@ -192,6 +223,9 @@ final class RestoreCommand {
                                 each.padding(),
                                 AuditRecord.now(auditText).text());
                 auditTexts.append(" (recorded in entry ").append(marker.index() - 1).append(")");
+            }
+            if (groups.isEmpty()) {
+                auditTexts.append("restored cluster " + cluster + " without a group on " + self);
             }
             made.finish(null, AuditRecord.now(auditTexts.toString()));
         }
@@ -220,7 +254,8 @@ final class RestoreCommand {
                         : "; the data comes from " + voters.all().get(0));
     }
 
-    private void printPlan(GroupPlan raised, RestoreVoters voters) {
+    private void printPlan(GroupPlan raised, RestorePlacement placement) {
+        RestoreVoters voters = raised.voters();
         BackupHeader header = raised.header();
         terminal.print(
                 "%s: group '%s' of cluster %s, made at %s by node %s, up to %s",
@@ -230,6 +265,10 @@ final class RestoreCommand {
                 Instant.ofEpochMilli(header.createdMillis()),
                 header.node(),
                 header.last());
+        if (placement.keeps()) {
+            terminal.print("  Its voters will be %s.", voters.all());
+            placement.printOmitted(terminal, header, voters);
+        }
         if (!voters.storesData()) {
             return; // the first voter's clock decides the positions
         }

@@ -1,23 +1,40 @@
 package dev.lockstep.raft.storage.tools;
 
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.runtime.backup.BackupHeader;
 import dev.lockstep.raft.runtime.backup.BackupManifest;
 import dev.lockstep.raft.runtime.backup.BackupReader;
+import dev.lockstep.raft.runtime.backup.RecoveredHistory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** Opens the backups that a restore names, and checks them against the manifests beside them. */
 final class RestoreSources {
+    private static final Comparator<BackupReader> OLDEST_FIRST =
+            Comparator.comparing((BackupReader backup) -> backup.header().last())
+                    .thenComparingLong(backup -> backup.header().createdMillis())
+                    .thenComparing(backup -> backup.header().node())
+                    .thenComparingInt(BackupReader::checksum);
+
     private final Terminal terminal;
     private final List<Path> arguments;
     private final boolean allowIncomplete;
+    private final SetCoverage coverage = new SetCoverage();
+
+    /** The backups that the manifest of a named set records. */
+    private final Set<BackupReader> ofSets = Collections.newSetFromMap(new IdentityHashMap<>());
 
     /**
      * @param arguments backup files, directories of backup sets, or manifests
@@ -29,9 +46,10 @@ final class RestoreSources {
     }
 
     /**
-     * Returns the verified backups.
+     * Returns the verified backups, with only the newest of a group that several sets have.
      *
-     * @throws RefusedException if they are only a part of a set, unless that is allowed
+     * @throws RefusedException if they are only a part of a set or lack a group that a set names,
+     *     unless that is allowed
      */
     List<BackupReader> open() throws IOException {
         List<BackupReader> backups = new ArrayList<>();
@@ -68,7 +86,79 @@ final class RestoreSources {
                             + arguments.get(0)
                             + "/*.backup");
         }
-        return backups;
+        checkCoverage(backups);
+        return newestOfEachGroup(backups);
+    }
+
+    private void checkCoverage(List<BackupReader> backups) throws RefusedException {
+        Map<String, String> lacking = coverage.report(terminal, backups);
+        if (lacking.isEmpty()) {
+            return;
+        }
+        String text =
+                "the backups lack groups of the cluster: "
+                        + String.join("; ", lacking.values())
+                        + ". A group that is not restored starts empty when it is opened.";
+        if (allowIncomplete) {
+            terminal.print("Warning: %s", text);
+            return;
+        }
+        throw new RefusedException(
+                text
+                        + " Nothing was changed. Also name a set of one of those hosts, or accept the"
+                        + " loss with --allow-incomplete.");
+    }
+
+    /** The choice depends only on the files' contents, so that every node makes the same one. */
+    private List<BackupReader> newestOfEachGroup(List<BackupReader> backups)
+            throws RefusedException {
+        Map<GroupId, List<BackupReader>> byGroup = new TreeMap<>();
+        for (BackupReader backup : backups) {
+            byGroup.computeIfAbsent(backup.header().group(), unused -> new ArrayList<>())
+                    .add(backup);
+        }
+        List<BackupReader> chosen = new ArrayList<>();
+        for (List<BackupReader> candidates : byGroup.values()) {
+            BackupReader newest = Collections.max(candidates, OLDEST_FIRST);
+            for (BackupReader other : candidates) {
+                if (!other.equals(newest)) {
+                    checkSuperseded(other, newest);
+                }
+            }
+            chosen.add(newest);
+        }
+        Set<String> clusters = new TreeSet<>();
+        chosen.forEach(backup -> clusters.add(backup.header().cluster().value()));
+        if (clusters.size() > 1) {
+            terminal.print("Warning: the backups are of different clusters: %s.", clusters);
+        }
+        return chosen;
+    }
+
+    private void checkSuperseded(BackupReader other, BackupReader newest) throws RefusedException {
+        BackupHeader old = other.header();
+        BackupHeader header = newest.header();
+        String both =
+                "%s and %s are both backups of group '%s'"
+                        .formatted(other.file(), newest.file(), header.group());
+        if (!ofSets.contains(other) || !ofSets.contains(newest)) {
+            throw new RefusedException(
+                    both + ". Nothing was changed. Specify one backup per group.");
+        }
+        if (!old.cluster().equals(header.cluster())
+                || !(old.founding().equals(header.founding())
+                        || RecoveredHistory.succeeds(header.founding(), old.founding()))) {
+            throw new RefusedException(
+                    ("%s, but of history %s in cluster %s and of history %s in cluster %s, so neither"
+                                    + " has the other's writes. Nothing was changed. Name only sets of"
+                                    + " the history that you want.")
+                            .formatted(
+                                    both,
+                                    old.founding(),
+                                    old.cluster(),
+                                    header.founding(),
+                                    header.cluster()));
+        }
     }
 
     private static Path directoryOf(Path file) throws IOException {
@@ -100,8 +190,10 @@ final class RestoreSources {
         if (named
                 || backups.stream()
                         .anyMatch(each -> manifest.groups().contains(each.header().group()))) {
-            manifest.warnings()
-                    .forEach(each -> terminal.print("Warning from the backup: %s.", each));
+            coverage.add(manifest);
+            if (named) {
+                backups.stream().filter(manifest::lists).forEach(ofSets::add);
+            }
             refuseUnlessAllowed(directory, manifest.problems(backups));
         }
     }

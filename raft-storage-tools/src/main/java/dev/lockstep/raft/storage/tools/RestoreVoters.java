@@ -12,7 +12,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The voters of a restored cluster.
+ * The voters of a restored group.
  *
  * @param self the node that this restore is for
  * @param all all voters, sorted
@@ -74,6 +74,10 @@ record RestoreVoters(NodeId self, List<NodeId> all) {
                                                 : "--witnesses or LOCKSTEP_WITNESSES"));
             }
         }
+    }
+
+    boolean includesSelf() {
+        return all.contains(self);
     }
 
     boolean isAlone() {

@@ -30,9 +30,9 @@ import picocli.CommandLine.TypeConversionException;
         description = {
             "Inspects, backs up and repairs the data directory of a stopped host. A "
                     + "directory that is in use is refused.",
-            "cut, rescue, restore and recover explain the consequences, ask for "
+            "cut, rescue, restore, recover and recover-group explain the consequences, ask for "
                     + "confirmation and write a new directory.",
-            "allow-founding, clear-fault and move-snapshots also ask, and work in place.",
+            "allow-founding, clear-fault, drop-group and move-snapshots also ask, and work in place.",
             "Repeat an interrupted command to finish it, or give it up with discard."
         },
         synopsisSubcommandLabel = "COMMAND",
@@ -134,14 +134,25 @@ final class StorageCommand {
     int verify(
             @Parameters(
                             paramLabel = "PATH",
+                            arity = "1..*",
                             description =
                                     "A data directory, a backup file, or the directory or manifest"
-                                            + " of a backup set.")
-                    Path path)
+                                            + " of a backup set. Several backups are checked together.")
+                    List<Path> paths,
+            @Option(
+                            names = "--complete",
+                            description = "Fail if the sets lack a group that other hosts have.")
+                    boolean complete)
             throws IOException {
-        if (VerifyBackupCommand.accepts(path)) {
-            return new VerifyBackupCommand(terminal()).run(path) ? DONE : CORRUPT;
+        for (Path path : paths) {
+            if (!VerifyBackupCommand.accepts(path)) {
+                return verifyDirectory(path, paths.size() == 1 && !complete);
+            }
         }
+        return new VerifyBackupCommand(terminal()).run(paths, complete) ? DONE : CORRUPT;
+    }
+
+    private int verifyDirectory(Path path, boolean mayBeDataDirectory) throws IOException {
         if (!Files.isDirectory(path)) {
             throw new RefusedException(
                     path
@@ -149,6 +160,12 @@ final class StorageCommand {
                             + " backup set, or the data directory of a stopped host.");
         }
         VerifyBackupCommand.refuseParentOfSets(path);
+        if (!mayBeDataDirectory) {
+            throw new RefusedException(
+                    path
+                            + " is not a backup or a backup set. Nothing was checked. Verify a data"
+                            + " directory alone, and without --complete.");
+        }
         try (DataDirectory opened = DataDirectory.shared(path)) {
             return new VerifyCommand(opened, terminal()).run() ? DONE : CORRUPT;
         }
@@ -258,8 +275,8 @@ final class StorageCommand {
 
     @Command(
             description = {
-                "Creates a host of a new cluster from backups, one per group.",
-                "Without --voters it is the only voter. Terms and indexes are raised above those"
+                "Creates a host of a new cluster from backups, or from several hosts' sets.",
+                "Without --voters or --keep-voters it is the only voter. Terms and indexes are raised above those"
                         + " of the old cluster."
             })
     int restore(
@@ -290,6 +307,12 @@ final class StorageCommand {
                                             + " Restore the same backups on each.")
                     @Nullable List<String> voterNames,
             @Option(
+                            names = "--keep-voters",
+                            description =
+                                    "Give each group the full voters that it had; with --voters, only"
+                                            + " the listed ones. Restore the same backups on every node.")
+                    boolean keepVoters,
+            @Option(
                             names = "--witnesses",
                             paramLabel = "NAME",
                             split = ",",
@@ -317,9 +340,9 @@ final class StorageCommand {
             throws IOException {
         checkFloor("restore", indexFloor);
         checkFloor("restore", termFloor);
-        RestoreVoters voters;
+        RestorePlacement placement;
         try {
-            voters = RestoreVoters.parse(node, voterNames);
+            placement = RestorePlacement.parse(node, voterNames, keepVoters);
         } catch (IllegalArgumentException e) {
             throw new ParameterException(
                     spec().subcommands().get("restore"), "invalid --voters: " + e.getMessage());
@@ -337,7 +360,7 @@ final class StorageCommand {
                                     target.directory())
                             .run(
                                     cluster.id(),
-                                    voters,
+                                    placement,
                                     witnesses,
                                     indexFloor,
                                     termFloor,
@@ -350,7 +373,8 @@ final class StorageCommand {
             description = {
                 "Creates a new cluster from one surviving replica after a permanent "
                         + "loss of quorum.",
-                "Entries committed without this replica are lost."
+                "Entries committed without this replica are lost, and so are the groups that it"
+                        + " lacks. To keep those, use recover-group."
             })
     int recover(
             @Parameters(paramLabel = "DIRECTORY") Path directory,
@@ -387,6 +411,85 @@ final class StorageCommand {
                                         confirmation.yes);
                         return DONE;
                     }
+                });
+    }
+
+    @Command(
+            name = "recover-group",
+            description = {
+                "Recovers groups that have permanently lost their quorum from one surviving replica."
+                        + " The cluster keeps its name and its other groups.",
+                "Entries committed without this replica are lost."
+            })
+    int recoverGroup(
+            @Parameters(paramLabel = "DIRECTORY") Path directory,
+            @Mixin Target target,
+            @Option(
+                            names = "--group",
+                            paramLabel = "GROUP",
+                            required = true,
+                            description = "A group to recover; repeatable.")
+                    List<GroupId> groups,
+            @Option(
+                            names = "--index-floor",
+                            paramLabel = "N",
+                            defaultValue = "" + RestoreCommand.DEFAULT_PADDING,
+                            description =
+                                    "The number of no-op entries that raise the index. Default:"
+                                            + " ${DEFAULT-VALUE}.")
+                    long indexFloor,
+            @Option(
+                            names = "--term-floor",
+                            paramLabel = "N",
+                            description =
+                                    "The offset added to the term. Default: derived "
+                                            + "from the clock to exceed earlier restores.")
+                    @Nullable Long termFloor,
+            @Mixin Confirmation confirmation)
+            throws IOException {
+        checkFloor("recover-group", indexFloor);
+        checkFloor("recover-group", termFloor);
+        if (indexFloor > RestoreCommand.MAX_PADDING) {
+            throw new ParameterException(
+                    spec().subcommands().get("recover-group"),
+                    "--index-floor must be at most " + RestoreCommand.MAX_PADDING);
+        }
+        return keepingOwner(
+                directory,
+                target.directory(),
+                () -> {
+                    try (DataDirectory opened = DataDirectory.exclusive(directory)) {
+                        if (needsRun(target, directory, confirmation)) {
+                            new RecoverGroupCommand(opened, terminal(), target.directory())
+                                    .run(groups, indexFloor, termFloor, confirmation.yes);
+                        }
+                        return DONE;
+                    }
+                });
+    }
+
+    @Command(
+            name = "drop-group",
+            description = {
+                "Deletes this host's replica of a group that was recovered without it.",
+                "The host keeps its other groups."
+            })
+    int dropGroup(
+            @Parameters(paramLabel = "DIRECTORY") Path directory,
+            @Option(
+                            names = "--group",
+                            paramLabel = "GROUP",
+                            required = true,
+                            description = "A group whose replica to delete; repeatable.")
+                    List<GroupId> groups,
+            @Mixin Confirmation confirmation)
+            throws IOException {
+        return keepingOwner(
+                directory,
+                null,
+                () -> {
+                    new DropGroupCommand(directory, terminal()).run(groups, confirmation.yes);
+                    return DONE;
                 });
     }
 

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class VerifyBackupCommand {
     private final Terminal terminal;
     private final List<BackupReader> intact = new ArrayList<>();
+    private final SetCoverage coverage = new SetCoverage();
     private int problems;
 
     VerifyBackupCommand(Terminal terminal) {
@@ -66,10 +68,34 @@ final class VerifyBackupCommand {
     /**
      * Prints the report and returns whether everything is intact and complete.
      *
-     * @param path a backup file, a manifest, or the directory of a set
+     * @param paths backup files, manifests, or the directories of sets
+     * @param complete whether a group that only other hosts' sets have counts as a problem
      * @throws RefusedException if a file cannot be opened, which says nothing about its contents
      */
-    boolean run(Path path) throws IOException {
+    boolean run(List<Path> paths, boolean complete) throws IOException {
+        for (Path path : paths) {
+            check(path);
+        }
+        Map<String, String> lacking = coverage.report(terminal, intact);
+        for (String each : lacking.values()) {
+            if (complete) {
+                problem(each);
+            } else {
+                terminal.print(
+                        "Warning: %s. A restore also needs a set of one of those hosts.", each);
+            }
+        }
+        if (problems > 0) {
+            terminal.print("problems found: %d", problems);
+        } else if (lacking.isEmpty()) {
+            terminal.print("no damage found");
+        } else {
+            terminal.print("no damage found, but these groups are missing: %s", lacking.keySet());
+        }
+        return problems == 0;
+    }
+
+    private void check(Path path) throws IOException {
         if (Files.isDirectory(path)) {
             checkSet(path);
         } else if (path.endsWith(BackupManifest.FILE)) {
@@ -77,11 +103,10 @@ final class VerifyBackupCommand {
         } else {
             checkFile(path);
         }
-        terminal.print(problems == 0 ? "no damage found" : "problems found: " + problems);
-        return problems == 0;
     }
 
     private void checkSet(Path directory) throws IOException {
+        int before = intact.size();
         for (Path file : BackupManifest.backupsIn(directory)) {
             checkFile(file);
         }
@@ -98,8 +123,8 @@ final class VerifyBackupCommand {
             failed(e);
             return;
         }
-        manifest.warnings().forEach(each -> terminal.print("Warning from the backup: %s.", each));
-        for (String each : manifest.problems(intact)) {
+        coverage.add(manifest);
+        for (String each : manifest.problems(intact.subList(before, intact.size()))) {
             problem(directory + " is not a complete backup set: " + each);
         }
         terminal.print("checked the manifest of %d groups", manifest.groups().size());

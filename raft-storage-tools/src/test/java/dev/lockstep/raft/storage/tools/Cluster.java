@@ -20,6 +20,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -79,9 +80,21 @@ final class Cluster implements AutoCloseable {
     }
 
     Cluster start(String node, Path directory, boolean witness) throws IOException {
+        return start(RaftHost.builder(), node, directory, witness);
+    }
+
+    /** Opens a further group on its initial voters. */
+    void open(String group, String... nodes) {
+        List<NodeId> voters = Arrays.stream(nodes).map(NodeId::of).toList();
+        for (String node : nodes) {
+            groups.put(node + "/" + group, hosts.get(node).open(group, voters, new Sum()));
+        }
+    }
+
+    Cluster start(RaftHost.Builder builder, String node, Path directory, boolean witness)
+            throws IOException {
         RaftHost host =
-                RaftHost.builder()
-                        .cluster(name)
+                builder.cluster(name)
                         .node(node)
                         .peers("n1=h:1", "n2=h:2", "n3=h:3")
                         .storage(FileStorage.in(directory).withSegmentBytes(64 << 10))
