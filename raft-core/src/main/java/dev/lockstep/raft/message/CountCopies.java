@@ -7,7 +7,8 @@ package dev.lockstep.raft.message;
  * repeated.
  *
  * @param id the request ID, echoed in the reply
- * @param index an index that the sender knows to be committed
+ * @param index an index that the sender knows to be committed, or {@link Long#MAX_VALUE} to ask any
+ *     member whether the sender has been removed
  */
 public record CountCopies(long id, long index) implements Message {
     public CountCopies {

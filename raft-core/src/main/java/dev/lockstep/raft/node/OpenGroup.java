@@ -65,7 +65,12 @@ final class OpenGroup implements RaftGroup {
 
     @Override
     public Set<NodeId> formerMembers() {
-        return handle.view().formerMembers();
+        return handle.context().removal().formerMembers(handle.view(), identity.node());
+    }
+
+    @Override
+    public boolean isRemoved() {
+        return handle.context().removal().isConfirmed();
     }
 
     @Override

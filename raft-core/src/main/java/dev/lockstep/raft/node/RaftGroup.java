@@ -184,10 +184,26 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
 
     /**
      * Returns the nodes that this replica knows to have been removed from the group. Those that
-     * were not initial members are known only until the replica closes. Does not block.
+     * were not initial members are known only until the replica closes. The local node is listed
+     * only if this replica, and not an earlier one, was removed. Does not block.
      */
     default Set<NodeId> formerMembers() {
         return Set.of();
+    }
+
+    /**
+     * Returns whether the group has confirmed that this replica is no longer a member, so that it
+     * can be closed and {@linkplain RaftHost#remove deleted}. A replica finds this out within a few
+     * election timeouts, even if its host was down during the removal. It must reach a current
+     * member that runs version 0.6 or later and has a quorum.
+     *
+     * <p>The result is false for a new replica that waits to be added, and becomes false if this
+     * one is added again. Does not block.
+     *
+     * @since 0.6
+     */
+    default boolean isRemoved() {
+        return false;
     }
 
     /**
@@ -289,13 +305,17 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      * before you remove or stop the old one: until the new node has caught up, it is a learner and
      * does not count towards a quorum.
      *
-     * <p>After a {@link #changeMembers} call on this replica, only the resulting configuration and
-     * later ones are considered.
+     * <p>Only the replica that now runs on the node counts, not one that was deleted or lost its
+     * directory. The call therefore asks the node for its incarnation, and the leader for its
+     * commit index. It waits two election timeouts for a node that is disconnected, or for a leader
+     * that this replica has lost, and then relies on the response of the other. After a {@link
+     * #changeMembers} call on this replica, only the resulting configuration and later ones are
+     * considered.
      *
      * @param node the node to wait for
-     * @return a future, without a timeout, that completes as soon as this replica knows of a
-     *     committed configuration in which the node votes, or fails with {@link NotDone} if the
-     *     replica closes or halts
+     * @return a future, without a timeout, that completes once this replica knows of a committed
+     *     configuration in which the node votes, or fails with {@link NotDone} if the replica
+     *     closes or halts
      */
     CompletableFuture<Configuration> awaitVoter(NodeId node);
 

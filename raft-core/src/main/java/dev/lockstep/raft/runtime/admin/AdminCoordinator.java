@@ -4,6 +4,8 @@ import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.core.state.Outbox;
+import dev.lockstep.raft.message.CountCopies;
+import dev.lockstep.raft.message.LogTimeReply;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.RequestChange;
 import dev.lockstep.raft.model.Configuration;
@@ -14,19 +16,20 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
-import dev.lockstep.raft.runtime.loop.MessageSender;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
-import dev.lockstep.raft.runtime.options.OptionsSource;
+import dev.lockstep.raft.runtime.monitor.RemovalStatus;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyFields;
 import dev.lockstep.raft.spi.EventLoop;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,27 +47,23 @@ public final class AdminCoordinator {
 
     private final CoreScheduler loop;
     private final ReplicaId self;
-    private final Owner replica;
+    private final AdminOwner replica;
     private final GroupView view;
+    private final RemovalCheck removal;
     private @Nullable Requests requests;
+    private @Nullable PeerQueries queries;
     private @Nullable List<Waiter<NodeId>> awaitingLeader;
     private Role role = Role.FOLLOWER;
     private @Nullable ReplicaId leader;
+    private boolean hasHadLeader;
 
-    /** The replica that runs the requests. */
-    public interface Owner extends OptionsSource, MessageSender {
-        /** Delivers an event to the core. */
-        void step(Event event);
-
-        /** Returns whether each known host is connected. */
-        Map<NodeId, Boolean> connections();
-    }
-
-    public AdminCoordinator(CoreScheduler loop, ReplicaId self, Owner replica, GroupView view) {
+    public AdminCoordinator(
+            CoreScheduler loop, AdminOwner replica, GroupView view, RemovalStatus removal) {
         this.loop = loop;
-        this.self = self;
+        this.self = replica.self();
         this.replica = replica;
         this.view = view;
+        this.removal = new RemovalCheck(loop, replica, view, removal, this::queries);
     }
 
     /** Created on first use, because most replicas never see such a request. */
@@ -80,6 +79,13 @@ public final class AdminCoordinator {
             requests = new Requests();
         }
         return requests;
+    }
+
+    private PeerQueries queries() {
+        if (queries == null) {
+            queries = new PeerQueries(loop, replica);
+        }
+        return queries;
     }
 
     private List<Waiter<NodeId>> takeAwaitingLeader() {
@@ -99,9 +105,18 @@ public final class AdminCoordinator {
     }
 
     public void awaitVoter(NodeId node, Waiter<Configuration> waiter) {
-        requests()
-                .awaitingVoter
-                .add(node, requests().changes.completedIndex(), view.configuration(), waiter);
+        VoterWaiters waiters = requests().awaitingVoter;
+        Runnable recheck = () -> waiters.recheck(waiter, view.configuration());
+        waiters.add(
+                node,
+                requests().changes.completedIndex(),
+                new VoterCheck(loop, replica, view, queries(), this::hasLostLeader, recheck),
+                view.configuration(),
+                waiter);
+    }
+
+    private boolean hasLostLeader() {
+        return hasHadLeader && leader == null;
     }
 
     /** Starts a leadership transfer, and completes the waiter by {@code untilNanos}. */
@@ -179,7 +194,7 @@ public final class AdminCoordinator {
                         change,
                         requests().requested.add(ticket, id, requester),
                         loop.clock().nanoTime());
-        submit(id, change);
+        submit(id, new HashSet<>(List.of(Objects.requireNonNull(ticket.origin()))));
         loop.after(
                 replica.options()
                         .proposalTimeout()
@@ -199,7 +214,7 @@ public final class AdminCoordinator {
             return;
         }
         if (role == Role.LEADER) {
-            submit(id, change);
+            submit(id, new HashSet<>());
             return;
         }
         for (ReplicaId candidate : possibleLeaders()) {
@@ -208,9 +223,72 @@ public final class AdminCoordinator {
         requestLater(id);
     }
 
-    private void submit(long id, MembershipChange change) {
-        requests().changes.submittedLocally(id);
-        replica.step(new Event.ChangeMembership(id, change));
+    /**
+     * Submits the change once the replicas that it would add have responded. The core takes their
+     * incarnations from earlier announcements, whose senders may have been deleted since.
+     *
+     * @param running the replicas that have been heard from since the change was requested
+     */
+    private void submit(long id, Set<ReplicaId> running) {
+        MembershipChange change = requests().changes.unsent(id);
+        if (change == null) {
+            return;
+        }
+        List<NodeId> silent = new ArrayList<>();
+        for (MembershipChange.Step step : change.steps()) {
+            ReplicaId newcomer = newcomer(step);
+            if (newcomer != null && !running.contains(newcomer)) {
+                silent.add(step.node());
+            }
+        }
+        if (silent.isEmpty()) {
+            requests().changes.submittedLocally(id);
+            replica.step(new Event.ChangeMembership(id, change));
+            return;
+        }
+        requests().changes.postponed(id, "the new replica on " + silent + " has not responded");
+        Consumer<ReplicaId> onResponse =
+                responder -> {
+                    if (running.add(responder)) {
+                        submit(id, running);
+                    }
+                };
+        silent.forEach(node -> queries().identify(node, onResponse));
+        unlessSuperseded(id, replica.options().heartbeatInterval(), () -> submit(id, running));
+    }
+
+    /** Returns the replica that the step would add if the local core took it now, or null. */
+    private @Nullable ReplicaId newcomer(MembershipChange.Step step) {
+        Configuration known = view.configuration();
+        if (role != Role.LEADER || known == null) {
+            return null;
+        }
+        boolean adds =
+                switch (step.action()) {
+                    case REPLACE -> true;
+                    case ADD_LEARNER, ADD_VOTER, ADD_WITNESS, JOIN ->
+                            !known.committed() || known.membership().on(step.node()) == null;
+                    case PROMOTE, DEMOTE, REMOVE -> false;
+                };
+        long sinceNanos = loop.clock().nanoTime() - replica.options().electionTimeout().toNanos();
+        return adds ? replica.nonMemberOn(step.node(), sinceNanos) : null;
+    }
+
+    /** Handles the request and returns true if its sender asks whether it was removed. */
+    public boolean askedForRemoval(ReplicaId from, CountCopies request, ReplyCompletion reply) {
+        boolean asked = request.index() == RemovalNotice.QUESTION_INDEX;
+        if (asked) {
+            removal.onQuestion(from, reply);
+        }
+        return asked;
+    }
+
+    /** Handles the effect and returns true if it belongs to no read of a client. */
+    public boolean readReady(Effect.ReadReady effect) {
+        if (effect.id() < 0) {
+            queries().readReady(effect);
+        }
+        return effect.id() < 0;
     }
 
     /** A non-member's configuration may be too old to name the leader, so it asks every host. */
@@ -267,7 +345,9 @@ public final class AdminCoordinator {
     /** Handles the reply and returns true if it belongs to a membership change. */
     public boolean replied(ReplicaId from, ProposalReply reply) {
         if (LeaderProbe.isProbe(reply.id())) {
-            onProbeReply(from, LeaderProbe.changeId(reply.id()), reply);
+            if (!queries().replied(from, reply)) {
+                onProbeReply(from, LeaderProbe.changeId(reply.id()), reply);
+            }
             return true;
         }
         boolean leads = reply.outcome() != ProposalReply.Outcome.NOT_LEADER;
@@ -287,6 +367,11 @@ public final class AdminCoordinator {
             requests().changes.responded(reply);
         }
         return true;
+    }
+
+    /** Handles the reply and returns true if it was requested only to identify its sender. */
+    public boolean replied(ReplicaId from, LogTimeReply reply) {
+        return queries != null && queries.replied(from, reply);
     }
 
     private void onProbeReply(ReplicaId from, long id, ProposalReply reply) {
@@ -313,9 +398,11 @@ public final class AdminCoordinator {
             awaitLastReplies(this.leader);
         }
         this.leader = leader;
+        removal.leaderChanged(role, leader);
         if (leader == null) {
             return;
         }
+        hasHadLeader = true;
         NodeId node = leader.node();
         if (requests != null) {
             if (role != Role.LEADER) {
@@ -350,6 +437,7 @@ public final class AdminCoordinator {
     }
 
     public void configurationChanged(Configuration now) {
+        removal.configurationChanged(now);
         if (requests != null) {
             requests.awaitingVoter.configurationChanged(now);
         }
@@ -408,6 +496,8 @@ public final class AdminCoordinator {
     }
 
     public void failAll(NotDone why) {
+        removal.stop();
+        queries().clear();
         requests().transfers.failAll(why);
         requests().changes.abandonAll(self + " stopped");
         takeAwaitingLeader().forEach(waiter -> waiter.fail(why));

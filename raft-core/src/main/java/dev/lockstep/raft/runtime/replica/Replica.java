@@ -7,6 +7,7 @@ import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogRoom;
@@ -157,7 +158,7 @@ public final class Replica implements GroupTurn.Owner {
         ReplySender replies =
                 new ReplySender(
                         loop, context.callbacks().results(), turn, driver, core::term, sender);
-        admin = new ReplicaAdmin(driver, context, sender, replies);
+        admin = new ReplicaAdmin(driver, context, sender, replies, this::report);
         LocalProposals local =
                 new LocalProposals(
                         options.heartbeatInterval().dividedBy(2),
@@ -271,6 +272,10 @@ public final class Replica implements GroupTurn.Owner {
                         callers.leaderKnown(),
                         meter);
         timer = new DeadlineTimer(housekeeping::wake, turn);
+    }
+
+    private void report(Configuration configuration) {
+        effects.report(configuration);
     }
 
     private void limitSessions(SessionMemory.Share share) {

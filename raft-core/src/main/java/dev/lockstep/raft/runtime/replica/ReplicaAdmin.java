@@ -8,11 +8,13 @@ import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.CheckState;
 import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.LogTimeReply;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.RequestChange;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
@@ -20,6 +22,7 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.admin.AdminCoordinator;
+import dev.lockstep.raft.runtime.admin.AdminOwner;
 import dev.lockstep.raft.runtime.admin.CopyCountRequests;
 import dev.lockstep.raft.runtime.admin.LeaderProbe;
 import dev.lockstep.raft.runtime.admin.Waiter;
@@ -35,13 +38,14 @@ import dev.lockstep.raft.runtime.turn.ReplySender;
 import dev.lockstep.raft.spi.EventLoop;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Handles one replica's administrative requests, from this host and from peers: membership changes,
  * leadership transfers and copy counts. Confined to the core loop.
  */
-public final class ReplicaAdmin implements AdminCoordinator.Owner {
+public final class ReplicaAdmin implements AdminOwner {
     private final CoreDriver driver;
     private final AnnouncedRole announced;
     private final ReplicaSender sender;
@@ -50,12 +54,18 @@ public final class ReplicaAdmin implements AdminCoordinator.Owner {
     private final ReplySender replies;
     private final AdminCoordinator coordinator;
     private final PeerListCheck peerList;
+    private final Consumer<Configuration> reporter;
 
     /** Null until this replica asks a leader for a count. */
     private @Nullable CopyCountRequests copyCounts;
 
     ReplicaAdmin(
-            CoreDriver driver, GroupContext context, ReplicaSender sender, ReplySender replies) {
+            CoreDriver driver,
+            GroupContext context,
+            ReplicaSender sender,
+            ReplySender replies,
+            Consumer<Configuration> reporter) {
+        this.reporter = reporter;
         this.driver = driver;
         this.announced = driver.announced();
         this.sender = sender;
@@ -63,7 +73,7 @@ public final class ReplicaAdmin implements AdminCoordinator.Owner {
         this.context = context;
         this.replies = replies;
         this.coordinator =
-                new AdminCoordinator(context.coreLoop(), core.self(), this, context.view());
+                new AdminCoordinator(context.coreLoop(), this, context.view(), context.removal());
         this.peerList = new PeerListCheck(core, context);
     }
 
@@ -85,6 +95,36 @@ public final class ReplicaAdmin implements AdminCoordinator.Owner {
     @Override
     public Map<NodeId, Boolean> connections() {
         return context.coreLoop().peers().states();
+    }
+
+    @Override
+    public ReplicaId self() {
+        return core.self();
+    }
+
+    @Override
+    public long nextId() {
+        return context.nextId();
+    }
+
+    @Override
+    public LogPosition last() {
+        return core.last();
+    }
+
+    @Override
+    public long termAt(long index) {
+        return core.termAt(index);
+    }
+
+    @Override
+    public @Nullable ReplicaId nonMemberOn(NodeId node, long sinceNanos) {
+        return core.nonMemberOn(node, sinceNanos);
+    }
+
+    @Override
+    public void report(Configuration configuration) {
+        reporter.accept(configuration);
     }
 
     // ---- requests of this host ----
@@ -167,6 +207,9 @@ public final class ReplicaAdmin implements AdminCoordinator.Owner {
 
     void onCountCopies(ReplicaId from, CountCopies count) {
         ReplyCompletion reply = replies.to(from, count.id());
+        if (coordinator.askedForRemoval(from, count, reply)) {
+            return;
+        }
         // A probe precedes a change, to which a closing leader may never respond.
         if (announced.leads() && !(LeaderProbe.isProbe(count.id()) && context.isClosing())) {
             reply.done(count.index(), ReplyFields.encodeCopyCount(countCopies(count.index())));
@@ -203,11 +246,21 @@ public final class ReplicaAdmin implements AdminCoordinator.Owner {
                 || (copyCounts != null && copyCounts.replied(reply));
     }
 
+    /** Handles the reply and returns true if it belongs to an administrative request. */
+    boolean onReply(ReplicaId from, LogTimeReply reply) {
+        return coordinator.replied(from, reply);
+    }
+
     void onFoundingState(NodeId from, FoundingState state) {
         peerList.received(from, state);
     }
 
     // ---- changes of the replica ----
+
+    /** Handles the effect and returns true if it belongs to an administrative request. */
+    boolean readReady(Effect.ReadReady effect) {
+        return coordinator.readReady(effect);
+    }
 
     void transferAborted(Effect.TransferAborted effect) {
         coordinator.transferAborted(effect);

@@ -113,7 +113,9 @@ final class ReplicaEffects implements Effect.Runner {
 
     @Override
     public void readReady(Effect.ReadReady effect) {
-        reads.ready(effect);
+        if (!admin.readReady(effect)) {
+            reads.ready(effect);
+        }
     }
 
     @Override
@@ -146,8 +148,11 @@ final class ReplicaEffects implements Effect.Runner {
 
     @Override
     public void configurationChanged(Effect.ConfigurationChanged effect) {
-        Configuration now =
-                new Configuration(effect.index(), effect.membership(), effect.committed());
+        report(new Configuration(effect.index(), effect.membership(), effect.committed()));
+    }
+
+    /** Reports the core's configuration, or a later one that has removed this replica. */
+    void report(Configuration now) {
         publisher.configurationChanged(now);
         admin.configurationChanged(now);
         duties.configurationChanged(now);

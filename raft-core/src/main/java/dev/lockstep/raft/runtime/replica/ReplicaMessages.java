@@ -179,7 +179,9 @@ final class ReplicaMessages {
             long now = loop.clock().nanoTime();
             long timeoutNanos = driver.options().electionTimeout().toNanos();
             loop.peers().delays().responded(from.node(), reply.sentNanos(), now, timeoutNanos);
-            logTime.onReply(from, reply);
+            if (!admin.onReply(from, reply)) {
+                logTime.onReply(from, reply);
+            }
 
         } else if (message instanceof EntryCopy copy && !loader.isCopy(copy.entry())) {
             context.log()

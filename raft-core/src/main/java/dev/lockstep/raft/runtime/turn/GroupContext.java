@@ -7,6 +7,7 @@ import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.monitor.ProposalMeter;
+import dev.lockstep.raft.runtime.monitor.RemovalStatus;
 import dev.lockstep.raft.runtime.options.OptionsSource;
 import dev.lockstep.raft.runtime.queue.ApplyQueue;
 import dev.lockstep.raft.runtime.request.PendingCall;
@@ -32,6 +33,7 @@ public final class GroupContext implements PendingCall.Group, OptionsSource {
     private final Callbacks callbacks;
     private final boolean appliesKeepAlives;
     private final GroupView view = new GroupView();
+    private final RemovalStatus removal = new RemovalStatus();
     private final GroupLogger log;
     private volatile RaftOptions options;
     private volatile @Nullable NotDone refusal;
@@ -145,6 +147,10 @@ public final class GroupContext implements PendingCall.Group, OptionsSource {
 
     public long nextId() {
         return LAST_ID.incrementAndGet(this);
+    }
+
+    public RemovalStatus removal() {
+        return removal;
     }
 
     /** Returns the deadline for a request made now. */

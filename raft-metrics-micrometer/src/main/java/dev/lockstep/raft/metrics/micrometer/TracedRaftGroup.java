@@ -86,6 +86,11 @@ final class TracedRaftGroup extends TracedGroup implements RaftGroup {
     }
 
     @Override
+    public boolean isRemoved() {
+        return group.isRemoved();
+    }
+
+    @Override
     public CompletableFuture<NodeId> transferLeadership(@Nullable NodeId target) {
         return group.transferLeadership(target);
     }

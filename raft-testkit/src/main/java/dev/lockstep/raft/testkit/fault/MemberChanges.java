@@ -11,6 +11,7 @@ import dev.lockstep.raft.testkit.host.SimulatedCluster;
 import dev.lockstep.raft.testkit.host.SimulatedMachine;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
 import dev.lockstep.raft.testkit.sim.SimulatedProcess;
+import dev.lockstep.raft.testkit.sim.SimulationError;
 import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,6 +84,7 @@ public final class MemberChanges {
                         hosts.retireWitnesses(now);
                     }
                     for (SimulatedMachine machine : cluster.machines()) {
+                        checkRemoval(machine);
                         if (minority.contains(machine) || !cluster.isInitialVoter(machine)) {
                             reconcile(machine);
                         }
@@ -90,6 +92,26 @@ public final class MemberChanges {
                     hosts.advance();
                     watch();
                 });
+    }
+
+    /** A replica that was added again hears from a leader, and so knows, before it is promoted. */
+    private void checkRemoval(SimulatedMachine machine) {
+        RaftGroup group = machine.isUp() ? machine.group() : null;
+        if (group == null || !group.isRemoved()) {
+            return;
+        }
+        time.sometimes().hit("removal confirmed");
+        ReplicaId replica = cluster.safety().replicaOn(SimulatedCluster.GROUP, machine.node());
+        Configuration known = group.members();
+        Configuration now = configuration();
+        if (replica != null
+                && known != null
+                && now != null
+                && now.committed()
+                && now.index() >= known.index()
+                && now.membership().isVoter(replica)) {
+            time.fail(new SimulationError(replica + " reports its removal but votes in " + now));
+        }
     }
 
     private void reconcile(SimulatedMachine machine) {

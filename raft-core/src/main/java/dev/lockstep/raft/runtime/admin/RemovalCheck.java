@@ -1,0 +1,192 @@
+package dev.lockstep.raft.runtime.admin;
+
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.loop.CoreScheduler;
+import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.monitor.RemovalStatus;
+import dev.lockstep.raft.runtime.request.ReplyCompletion;
+import dev.lockstep.raft.spi.EventLoop;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out whether a replica without a leader has been removed, and responds to replicas that ask
+ * the same. Confined to the core loop.
+ *
+ * <p>Applications delete a replica on this result, so only positive evidence counts: a {@link
+ * RemovalNotice} of the same history, whose sender obtained a read index after the question, and
+ * whose commit covers the whole local log. Silence and hosts without the group prove nothing. The
+ * core is not told, so the replica votes as before, and can be added again.
+ */
+final class RemovalCheck {
+    /** The election timeouts before the first question, which let an ordinary election finish. */
+    private static final int FIRST_WAIT = 2;
+
+    private static final int LONGEST_WAIT = 8;
+
+    private final CoreScheduler loop;
+    private final AdminOwner replica;
+    private final GroupView view;
+    private final RemovalStatus status;
+    private final Supplier<PeerQueries> queries;
+
+    /** A former member may have compacted every configuration that names it. */
+    private final boolean openedWithEntries;
+
+    /** The configuration in the local log. */
+    private @Nullable Configuration own;
+
+    /** The configuration of an accepted notice, which is reported instead. */
+    private @Nullable Configuration noticed;
+
+    /** Null unless the replica is asking. */
+    private EventLoop.@Nullable Cancellation timer;
+
+    /** Increases when the replica stops asking, which outdates its questions. */
+    private int round;
+
+    private boolean lacksLeader;
+
+    RemovalCheck(
+            CoreScheduler loop,
+            AdminOwner replica,
+            GroupView view,
+            RemovalStatus status,
+            Supplier<PeerQueries> queries) {
+        this.loop = loop;
+        this.replica = replica;
+        this.view = view;
+        this.status = status;
+        this.queries = queries;
+        this.openedWithEntries = replica.last().index() > 0;
+        status.setWasMember(false); // the status outlives a reset
+        status.setConfirmed(false);
+    }
+
+    void leaderChanged(Role role, @Nullable ReplicaId leader) {
+        lacksLeader = leader == null && role != Role.FOUNDING;
+        if (leader != null && noticed != null && own != null) { // it may have been added again
+            withdrawNotice();
+            report(own);
+        }
+        update();
+    }
+
+    void configurationChanged(Configuration now) {
+        if (!now.equals(noticed)) {
+            own = now;
+            withdrawNotice();
+            if (now.membership().contains(replica.self())) {
+                status.setWasMember(true);
+            }
+            update();
+        }
+    }
+
+    void stop() {
+        lacksLeader = false;
+        update();
+    }
+
+    private void withdrawNotice() {
+        noticed = null;
+        status.setConfirmed(false);
+    }
+
+    private void report(Configuration configuration) {
+        if (!configuration.equals(view.configuration())) {
+            replica.report(configuration);
+        }
+    }
+
+    private void update() {
+        boolean asks = lacksLeader && noticed == null && (status.wasMember() || openedWithEntries);
+        if (asks && timer == null) {
+            askAfter(FIRST_WAIT);
+        } else if (!asks && timer != null) {
+            timer.cancel();
+            timer = null;
+            round++;
+        }
+    }
+
+    private void askAfter(int timeouts) {
+        int asked = round;
+        long waitNanos = timeouts * replica.options().electionTimeout().toNanos();
+        timer =
+                loop.at(
+                        loop.clock().nanoTime() + waitNanos,
+                        () -> {
+                            if (asked == round) { // an expired timer cannot be cancelled
+                                ask(asked);
+                                askAfter(Math.min(2 * timeouts, LONGEST_WAIT));
+                            }
+                        });
+    }
+
+    /** Asks every host, because the group may have left all the members that this replica knows. */
+    private void ask(int asked) {
+        Set<NodeId> nodes = new TreeSet<>(replica.connections().keySet());
+        if (own != null) {
+            own.membership().replicas().forEach(member -> nodes.add(member.node()));
+        }
+        nodes.remove(replica.self().node());
+        queries.get()
+                .probe(
+                        nodes,
+                        RemovalNotice.QUESTION_INDEX,
+                        (from, reply) -> {
+                            RemovalNotice notice = RemovalNotice.in(reply);
+                            if (asked == round && notice != null && provesRemoval(notice)) {
+                                noticed = notice.configuration();
+                                report(notice.configuration());
+                                status.setConfirmed(true);
+                                update();
+                            }
+                        });
+    }
+
+    private boolean provesRemoval(RemovalNotice notice) {
+        Membership members = notice.configuration().membership();
+        ReplicaId self = replica.self();
+        // A replica that was never seen as a member may be waiting to replace the one on its node.
+        boolean excluded =
+                status.wasMember() ? !members.contains(self) : members.on(self.node()) == null;
+        return excluded && notice.supersedes(view.history(), replica.last());
+    }
+
+    /** Responds with a notice if the sender is not a member, and otherwise not at all. */
+    void onQuestion(ReplicaId from, ReplyCompletion reply) {
+        if (view.roleView().leader() != null && excluding(from) != null) {
+            // The delay lets a follower receive the entries up to the read index.
+            long delayNanos = replica.options().heartbeatInterval().toNanos();
+            queries.get()
+                    .readIndex(index -> loop.after(delayNanos, () -> respond(from, index, reply)));
+        }
+    }
+
+    private void respond(ReplicaId to, long readIndex, ReplyCompletion reply) {
+        Configuration current = excluding(to);
+        UUID history = view.history();
+        long commit = view.commitIndex();
+        long term = replica.termAt(commit);
+        if (current != null && history != null && commit >= readIndex && term > 0) {
+            reply.done(
+                    commit,
+                    new RemovalNotice(history, new LogPosition(term, commit), current).encode());
+        }
+    }
+
+    /** Returns the latest local configuration if it is committed and lacks the replica. */
+    private @Nullable Configuration excluding(ReplicaId other) {
+        return own != null && own.committed() && !own.membership().contains(other) ? own : null;
+    }
+}

@@ -1,0 +1,105 @@
+package dev.lockstep.raft.runtime.admin;
+
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.loop.CoreScheduler;
+import dev.lockstep.raft.runtime.monitor.GroupView;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Confirms the voter that the local configuration names on a node, for one wait. That configuration
+ * may be outdated, and even a current one may name an incarnation whose directory is lost. Confined
+ * to the core loop.
+ */
+final class VoterCheck implements Predicate<ReplicaId> {
+    /** The election timeouts after which a missing connection or leader is not waited for. */
+    private static final int GRACE_TIMEOUTS = 2;
+
+    private static final long UNKNOWN = Long.MAX_VALUE;
+
+    private final CoreScheduler loop;
+    private final AdminOwner replica;
+    private final GroupView view;
+    private final PeerQueries queries;
+    private final BooleanSupplier hasLostLeader;
+    private final Runnable recheck;
+
+    /** The incarnation that last responded on the node. */
+    private @Nullable ReplicaId running;
+
+    private long readIndex = UNKNOWN;
+    private long startNanos = UNKNOWN;
+    private boolean isPolling;
+
+    /** Creates a check that runs {@code recheck} whenever its result may have changed. */
+    VoterCheck(
+            CoreScheduler loop,
+            AdminOwner replica,
+            GroupView view,
+            PeerQueries queries,
+            BooleanSupplier hasLostLeader,
+            Runnable recheck) {
+        this.loop = loop;
+        this.replica = replica;
+        this.view = view;
+        this.queries = queries;
+        this.hasLostLeader = hasLostLeader;
+        this.recheck = recheck;
+    }
+
+    /** Returns whether the voter is confirmed, and otherwise asks for the missing facts. */
+    @Override
+    public boolean test(ReplicaId voter) {
+        long now = loop.clock().nanoTime();
+        startNanos = Math.min(startNanos, now);
+        if (voter.node().equals(replica.self().node())) {
+            running = replica.self();
+        }
+        boolean isLate =
+                now - startNanos >= GRACE_TIMEOUTS * replica.options().electionTimeout().toNanos();
+        boolean isCurrent = view.commitIndex() >= readIndex;
+        boolean confirmed =
+                voter.equals(running)
+                        ? isCurrent
+                                || (isLate && readIndex == UNKNOWN && hasLostLeader.getAsBoolean())
+                        : isCurrent && isLate && isDown(voter.node());
+        if (!confirmed && !isPolling) {
+            isPolling = true;
+            loop.post(() -> poll(voter));
+        }
+        return confirmed;
+    }
+
+    /** A voter whose host is down still counts, unless another incarnation was seen there. */
+    private boolean isDown(NodeId node) {
+        return running == null
+                && !replica.connections().getOrDefault(node, false)
+                && replica.nonMemberOn(node, Long.MIN_VALUE) == null;
+    }
+
+    private void poll(ReplicaId voter) {
+        if (!voter.equals(running) && !voter.node().equals(replica.self().node())) {
+            queries.identify(
+                    voter.node(),
+                    responder -> {
+                        running = responder;
+                        loop.post(recheck);
+                    });
+        }
+        if (readIndex == UNKNOWN && view.roleView().leader() != null) {
+            queries.readIndex(
+                    index -> {
+                        readIndex = Math.min(readIndex, index);
+                        loop.post(recheck); // the view is updated at the end of the turn
+                    });
+        }
+        loop.after(
+                replica.options().heartbeatInterval().toNanos(),
+                () -> {
+                    isPolling = false;
+                    recheck.run();
+                });
+    }
+}
