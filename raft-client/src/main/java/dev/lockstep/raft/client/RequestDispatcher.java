@@ -1,5 +1,6 @@
 package dev.lockstep.raft.client;
 
+import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.FrameHandler;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
@@ -19,6 +20,7 @@ import io.netty.util.collection.LongObjectMap;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -139,12 +141,20 @@ final class RequestDispatcher {
                 histories.record(describe);
             }
             server.requireOpen();
+            if (request instanceof Request.Describe
+                    && server.host().group(request.group()) == null) {
+                referToOthers(List.of());
+            }
             served =
                     batchGroups.computeIfAbsent(
                             request.group(), name -> ServedGroup.find(server.host(), name));
             if (request instanceof Request.Describe) {
                 described.add(request.group());
-                responses.accept(id, served.describe(server.host()));
+                Response.View view = served.describe(server.host());
+                if (!view.hasLeader()) {
+                    referToOthers(view.members()); // the group may have moved without this replica
+                }
+                responses.accept(id, view);
                 return;
             }
             histories.check(request.group(), served);
@@ -179,6 +189,13 @@ final class RequestDispatcher {
                                     NotDone.Reason.REFUSED, "invalid request: " + e.getMessage())));
         } catch (RuntimeException e) {
             finish(id, request, failure(e));
+        }
+    }
+
+    private void referToOthers(List<Address> known) {
+        List<Address> others = server.otherHosts().except(known);
+        if (!others.isEmpty()) {
+            responses.accept(0L, new Response.View(Response.View.UNUSABLE, 0, others, null));
         }
     }
 

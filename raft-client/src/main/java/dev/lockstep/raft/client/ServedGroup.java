@@ -4,6 +4,7 @@ import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.Response;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.LogText;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
@@ -89,17 +90,9 @@ record ServedGroup(
         boolean isMember = false;
         for (ReplicaId replica : replicas) {
             isMember |= replica.node().equals(status.node()) && !replica.isWitness();
-            String address =
-                    ReservedAttributes.get(host.attributes(replica.node()), ADDRESS_ATTRIBUTE);
+            Address address = addressOf(host, replica.node());
             if (address != null) {
-                try {
-                    members.add(Address.parse(address));
-                } catch (IllegalArgumentException e) {
-                    LOG.debug(
-                            "{} advertises an invalid client address",
-                            replica.node(),
-                            LogText.escapeMessages(e));
-                }
+                members.add(address);
             }
         }
         return new Response.View(
@@ -109,6 +102,17 @@ record ServedGroup(
                 status.term(),
                 members,
                 history);
+    }
+
+    /** Returns the client address that a node advertises, or null if it has no valid one. */
+    static @Nullable Address addressOf(RaftHost host, NodeId node) {
+        String address = ReservedAttributes.get(host.attributes(node), ADDRESS_ATTRIBUTE);
+        try {
+            return address == null ? null : Address.parse(address);
+        } catch (IllegalArgumentException e) {
+            LOG.debug("{} advertises an invalid client address", node, LogText.escapeMessages(e));
+            return null;
+        }
     }
 
     private int state() {

@@ -54,6 +54,7 @@ final class ServerRuntime {
     private final ClientQuota.Limits limits;
     private final BooleanSupplier hasSpareDescriptor;
     private final NetworkLoop loop;
+    private final OtherHosts otherHosts;
     private final PartialFrames partialFrames;
     private final SubscriptionMemory subscriptionMemory;
     private final Runnable stopReporting;
@@ -74,6 +75,7 @@ final class ServerRuntime {
         this.security = security;
         this.limits = limits;
         this.hasSpareDescriptor = hasSpareDescriptor;
+        otherHosts = new OtherHosts(host);
         partialFrames = new PartialFrames(host.memory());
         loop =
                 new NetworkLoop(
@@ -87,6 +89,10 @@ final class ServerRuntime {
 
     RaftHost host() {
         return host;
+    }
+
+    OtherHosts otherHosts() {
+        return otherHosts;
     }
 
     ServerSecurity security() {
@@ -222,6 +228,7 @@ final class ServerRuntime {
     }
 
     private void tick() {
+        otherHosts.tick();
         List.copyOf(connections).forEach(connection -> connection.tick(TICK_MILLIS));
         long now = System.nanoTime();
         quotas.values().forEach(quota -> quota.expireSessions(now));

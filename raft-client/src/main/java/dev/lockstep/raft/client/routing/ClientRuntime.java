@@ -40,7 +40,6 @@ public final class ClientRuntime {
     static final Logger LOG = LoggerFactory.getLogger("dev.lockstep.raft.client.RaftClient");
     private static final long DRAIN_MILLIS = 1000;
     private static final long DRAIN_POLL_NANOS = 2_000_000;
-    private static final int MAX_REFERRALS = 16;
 
     /** Bounds the results that wait for the callback thread. */
     private static final long HEAP_SHARE_BYTES = Runtime.getRuntime().maxMemory() / 8;
@@ -324,13 +323,11 @@ public final class ClientRuntime {
         return alternatives.getOrDefault(name, List.of());
     }
 
-    /**
-     * Remembers a host that a closing server has named, or that had a group which is now missing.
-     */
+    /** Remembers a host that a server has named, or that had a group which is now missing. */
     private void referred(Address host) {
         referrals.remove(host);
         referrals.add(host);
-        if (referrals.size() > MAX_REFERRALS) {
+        if (referrals.size() > Response.View.MAX_REFERRALS) {
             referrals.remove(referrals.iterator().next());
         }
     }

@@ -168,9 +168,11 @@ final class Router {
         Set<Address> all = new LinkedHashSet<>(members);
         all.addAll(client.settings().seeds());
         Connection current = target();
-        if (current == null) {
+        // A replica that stays without a leader may have missed its group's move to other hosts.
+        if (current == null || (!isCurrent(current) && intervalMillis == MAX_PROBE_MILLIS)) {
             all.addAll(client.knownHosts());
-        } else {
+        }
+        if (current != null) {
             all.add(current.address());
         }
         List.copyOf(all).forEach(name -> all.addAll(client.alternatives(name)));

@@ -127,6 +127,10 @@ public sealed interface Response extends Body {
         public static final int LEADERLESS = 1;
         public static final int FOLLOWER = 2;
         public static final int LEADER = 3;
+
+        /** A client remembers this many of the hosts that views with request ID 0 name. */
+        public static final int MAX_REFERRALS = 16;
+
         static final int TYPE = 68;
 
         public boolean hasLeader() {
