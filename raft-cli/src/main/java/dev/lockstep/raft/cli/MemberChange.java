@@ -30,9 +30,11 @@ final class MemberChange {
     private final Cluster cluster;
     private final Output output;
     private final String group;
+    private final Redundancy before;
     private GroupView view;
     private Members members;
     private boolean changed;
+    private boolean successorWasMember;
 
     /** Whether the view was just read, and no step has been planned from it. */
     private boolean fresh = true;
@@ -43,6 +45,7 @@ final class MemberChange {
         this.group = group;
         view = cluster.retrying(() -> settled(cluster.group(group), 0));
         members = view.members();
+        before = Redundancy.of(members);
     }
 
     boolean isMember(String node) {
@@ -105,7 +108,8 @@ final class MemberChange {
     }
 
     void replace(String old, String successor) {
-        if (!isMember(successor)) {
+        successorWasMember = isMember(successor);
+        if (!successorWasMember) {
             requireMember(old);
         }
         // With a vote beside a dead voter, the successor would be needed for the quorum, and its
@@ -191,7 +195,9 @@ final class MemberChange {
         return peer.caughtUp() ? "replicating" : "catching up";
     }
 
-    /** Prints the node's resulting role, and returns the result for JSON. */
+    /**
+     * Prints the node's resulting role and any loss of redundancy, and returns the result for JSON.
+     */
     Result report(String node) {
         String role = isMember(node) ? "a " + GroupView.role(members, node) : "not a member";
         output.text(
@@ -203,6 +209,11 @@ final class MemberChange {
                         + (changed ? " now" : "; nothing changed")
                         + ". Voters: "
                         + String.join(", ", members.voters()));
+        if (changed) {
+            Redundancy.of(members)
+                    .lossSince(before, group, successorWasMember)
+                    .ifPresent(output::warn);
+        }
         return new Result(group, changed, isMember(view.leader()) ? view.leader() : null, members);
     }
 

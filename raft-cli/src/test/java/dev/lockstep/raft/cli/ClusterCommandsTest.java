@@ -137,6 +137,8 @@ class ClusterCommandsTest {
         // With four voters, one of them dead, the group would not survive the loss of n5.
         assertThat(voterCounts).containsOnly(3);
         run("status --wait --safe-to-stop n2").prints("n2 is safe to stop");
+        assertThat(run("members replace n5 n3").prints("Voters: n2, n3").err())
+                .contains("warning: group g went from 3 to 2 voters", "already a member");
     }
 
     /** Runs the procedure in docs/guides/replay.md. A node that was down has not halted. */

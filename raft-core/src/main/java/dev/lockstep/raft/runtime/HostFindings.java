@@ -192,6 +192,7 @@ public final class HostFindings {
                         : HostFinding.ok(ReadinessCheck.NAME, "all groups are ready"));
         all.addAll(MemberChecks.connections(members.values(), self, inspector.connectedPeers()));
         all.addAll(MemberChecks.voters(members));
+        all.addAll(MemberChecks.soleVoters(members, inspector.connectedPeers()));
         all.addAll(witnesses.findings(members, inspector.connectedPeers()));
         all.addAll(ZoneCheck.run(members, inspector.connectedPeers(), capabilities::zone));
         all.addAll(ResourceChecks.quotas(quotas));

@@ -114,6 +114,32 @@ public final class MemberChecks {
         return findings;
     }
 
+    /** Reports the groups with one voter, if enough hosts run to survive the loss of one. */
+    public static List<HostFinding> soleVoters(
+            Map<String, GroupView> groups, List<NodeId> connected) {
+        List<String> names = new ArrayList<>();
+        groups.forEach(
+                (name, view) -> {
+                    Configuration known = view.configuration();
+                    if (known != null
+                            && !known.membership().isJoint()
+                            && known.membership().voters().size() == 1) {
+                        names.add(name);
+                    }
+                });
+        if (names.isEmpty() || connected.size() < 2) {
+            return List.of();
+        }
+        return List.of(
+                HostFinding.warning(
+                                VOTERS,
+                                (names.size() == 1 ? "1 group has" : names.size() + " groups have")
+                                        + " only 1 voter, although the cluster has at least 3 hosts: "
+                                        + Phrases.some(names),
+                                "The loss of that voter's disk loses acknowledged writes. Open the group on two more hosts, and run 'lockstep members add' for each.")
+                        .inGroup(names.get(0)));
+    }
+
     private static HostFinding even(int size, List<String> groups) {
         return HostFinding.warning(
                         VOTERS,

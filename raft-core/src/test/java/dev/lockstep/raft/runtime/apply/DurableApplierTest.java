@@ -1,6 +1,5 @@
 package dev.lockstep.raft.runtime.apply;
 
-import dev.lockstep.raft.runtime.strategy.StreamStrategy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.applied.AppliedState;
@@ -28,6 +27,7 @@ import dev.lockstep.raft.runtime.queue.ApplyLoops;
 import dev.lockstep.raft.runtime.queue.ApplyQueue;
 import dev.lockstep.raft.runtime.queue.QueryLoops;
 import dev.lockstep.raft.runtime.request.ProposalCall;
+import dev.lockstep.raft.runtime.strategy.StreamStrategy;
 import dev.lockstep.raft.runtime.subscription.DetachedGroup;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.runtime.subscription.EventMemory;
@@ -224,7 +224,12 @@ class DurableApplierTest {
         DurableMachineState durable =
                 new DurableMachineState(store, empty, new SessionResultNotes(), false);
         SnapshotRestorer restorer =
-                new SnapshotRestorer(GROUP, new StreamStrategy(GROUP, snapshots, store), durable, new AppliedState(), new LongCalls());
+                new SnapshotRestorer(
+                        GROUP,
+                        new StreamStrategy(GROUP, snapshots, store),
+                        durable,
+                        new AppliedState(),
+                        new LongCalls());
         assertThat(restorer.restore(meta)).isNull();
         assertThat(store.notes).containsOnlyKeys(DurableMachineState.POSITION_KEY);
         assertThat(PositionNote.decode(store.notes.firstEntry().getValue()).reached())

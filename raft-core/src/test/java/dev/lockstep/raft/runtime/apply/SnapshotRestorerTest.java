@@ -1,6 +1,5 @@
 package dev.lockstep.raft.runtime.apply;
 
-import dev.lockstep.raft.runtime.strategy.MemoryStrategy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,6 +13,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
+import dev.lockstep.raft.runtime.strategy.MemoryStrategy;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSection;
 import dev.lockstep.raft.spi.SnapshotSource;
@@ -64,7 +64,12 @@ class SnapshotRestorerTest {
     private @Nullable Fault restored(StateMachine machine, int readable) {
         Store store = new Store(readable);
         Fault fault =
-                new SnapshotRestorer(GROUP, new MemoryStrategy(GROUP, store, machine), null, new AppliedState(), new LongCalls())
+                new SnapshotRestorer(
+                                GROUP,
+                                new MemoryStrategy(GROUP, store, machine),
+                                null,
+                                new AppliedState(),
+                                new LongCalls())
                         .restore(META);
         assertThat(store.setAside).as("the snapshot may be intact").isFalse();
         return fault;
@@ -97,7 +102,8 @@ class SnapshotRestorerTest {
                         () ->
                                 new SnapshotRestorer(
                                                 GROUP,
-new MemoryStrategy(GROUP, store, new Machine(false)),
+                                                new MemoryStrategy(
+                                                        GROUP, store, new Machine(false)),
                                                 null,
                                                 new AppliedState(),
                                                 new LongCalls())

@@ -73,7 +73,8 @@ class CheckpointDurabilityTest {
     }
 
     private static Layout describe(CapturedCheckpoint captured) throws IOException {
-        return captured.describe(GROUP, META, out -> out.section(SnapshotSection.REPLICATED).write(1));
+        return captured.describe(
+                GROUP, META, out -> out.section(SnapshotSection.REPLICATED).write(1));
     }
 
     /** Returns the file operations, without the random or numeric parts of names. */
@@ -122,7 +123,8 @@ class CheckpointDurabilityTest {
                                 () -> {
                                     for (int at = 0; at < packed.length; at += MIB) {
                                         int bytes = Math.min(MIB, packed.length - at);
-                                        receiver.receive(sent.id, at, Payload.wrap(packed, at, bytes));
+                                        receiver.receive(
+                                                sent.id, at, Payload.wrap(packed, at, bytes));
                                         if (receiver.needsLocalFiles()) {
                                             receiver.reuse(null);
                                         }

@@ -185,6 +185,17 @@ class ChecksTest {
     }
 
     @Test
+    void soleVoterIsReportedOnlyAmongThreeHosts() {
+        Map<String, GroupView> sole = Map.of("g", view(List.of("a"), List.of()));
+        Map<String, GroupView> three = Map.of("g", view(List.of("a", "b", "c"), List.of()));
+        List<NodeId> others = List.of(NodeId.of("b"), NodeId.of("c"));
+        only(MemberChecks.soleVoters(sole, others), WARNING, "1 group has only 1 voter");
+        assertThat(MemberChecks.soleVoters(sole, List.of())).isEmpty();
+        assertThat(MemberChecks.soleVoters(sole, others.subList(0, 1))).isEmpty();
+        assertThat(MemberChecks.soleVoters(three, others)).isEmpty();
+    }
+
+    @Test
     void zonesAreCheckedOnceAnyHostNamesOne() {
         Map<String, GroupView> groups = Map.of("g", view(List.of("a", "b", "c"), List.of("d")));
         Map<String, String> zones = new TreeMap<>();
