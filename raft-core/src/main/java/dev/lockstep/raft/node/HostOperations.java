@@ -121,7 +121,8 @@ public abstract class HostOperations {
     /**
      * Checks liveness and readiness without blocking. The host is ready when all of its groups are,
      * which is the condition that a rolling restart must wait for. A host without groups is also
-     * ready, so open the groups before you serve probes.
+     * ready, so open the groups before you serve probes. While the host serves other groups, a
+     * replica that it is receiving for the first time, or that has been removed, does not count.
      *
      * @param maxUnapplied the most committed but unapplied entries that a ready replica may have
      */

@@ -19,6 +19,7 @@ import dev.lockstep.raft.runtime.health.TimerCheck;
 import dev.lockstep.raft.runtime.health.VolumeCheck;
 import dev.lockstep.raft.runtime.health.ZoneCheck;
 import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.monitor.Participation.Origin;
 import dev.lockstep.raft.runtime.opening.OptionChanger;
 import dev.lockstep.raft.runtime.witness.WitnessCheck;
 import dev.lockstep.raft.spi.Clock;
@@ -167,12 +168,26 @@ public final class HostFindings {
         Map<String, GroupView> views = new TreeMap<>();
         Map<String, GroupView> members = new TreeMap<>();
         Map<String, Map<String, QuotaUse>> quotas = new TreeMap<>();
-        for (GroupHandle group : inspector.groups()) {
+        Map<String, GroupView> required = new TreeMap<>();
+        List<GroupHandle> groups = inspector.groups();
+        ReadinessScope scope = inspector.scope(groups, HostInspector.MAX_UNAPPLIED, id -> true);
+        for (GroupHandle group : groups) {
             String name = group.group().name();
+            boolean isMoving =
+                    scope.isMoving(group)
+                            && !group.view().isPending()
+                            && !group.view().awaitsVoters();
+            boolean isOutside =
+                    MemberChecks.excludes(group.view(), self) || scope.isUninvolved(group);
+            if (group.view().participation().origin() == Origin.LOST || !(isOutside || isMoving)) {
+                required.put(name, group.view());
+            }
             handles.put(name, group);
-            views.put(name, group.view());
-            if (!MemberChecks.excludes(group.view(), self)
-                    && !witnesses.isUninvolved(group.view())) {
+            // The only fault of a moving replica is a false alarm about a former incarnation.
+            if (!isMoving || group.view().roleView().fault() == null) {
+                views.put(name, group.view());
+            }
+            if (!isMoving && !isOutside) {
                 members.put(name, group.view());
                 Map<String, QuotaUse> own = new TreeMap<>(group.machineQuotas());
                 own.put("sessions", group.view().sessionUse());
@@ -183,9 +198,12 @@ public final class HostFindings {
         all.add(HostFinding.ok(FaultCheck.NAME, "there is no fault"));
         all.addAll(
                 ReadinessCheck.run(
-                        members,
+                        required,
                         name -> HostInspector.notReady(Objects.requireNonNull(handles.get(name))),
                         inspector.isDraining()));
+        if (scope.isWitnessWithoutVote(group -> true)) {
+            all.add(ReadinessCheck.withoutVote(self));
+        }
         all.add(
                 views.isEmpty()
                         ? HostFinding.notChecked(ReadinessCheck.NAME, "no group is open")

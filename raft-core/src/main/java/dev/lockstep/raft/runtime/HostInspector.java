@@ -35,6 +35,7 @@ public final class HostInspector {
     /** Limits the reasons reported, because thousands of groups may have the same one. */
     private static final int MAX_REASONS = 10;
 
+    private final NodeId self;
     private final CoreLoops loops;
     private final LogEventRouter logEvents;
     private final GroupCommitWriter writer;
@@ -52,6 +53,7 @@ public final class HostInspector {
      * @param shutdown supplies null until shutdown starts
      */
     HostInspector(
+            NodeId self,
             CoreLoops loops,
             LogEventRouter logEvents,
             GroupCommitWriter writer,
@@ -61,6 +63,7 @@ public final class HostInspector {
             WitnessCheck witnesses,
             Collection<GroupHandle> open,
             Supplier<@Nullable HostShutdown> shutdown) {
+        this.self = self;
         this.loops = loops;
         this.logEvents = logEvents;
         this.writer = writer;
@@ -184,14 +187,22 @@ public final class HostInspector {
         if (diskFailed()) {
             notReady.add("storage has failed: " + writer.failure());
         }
+        List<GroupHandle> groups = groups();
+        ReadinessScope scope = scope(groups, maxUnapplied, needed);
+        if (scope.isWitnessWithoutVote(group -> needed.test(group.group()))) {
+            notReady.add(ReadinessCheck.NO_VOTE);
+        }
         int more = 0;
         List<String> pending = new ArrayList<>();
-        for (GroupHandle group : groups()) {
+        for (GroupHandle group : groups) {
             if (group.view().isPending() || group.view().awaitsVoters()) {
                 pending.add(group.group().name());
                 continue;
             }
-            boolean counts = needed.test(group.group()) && !witnesses.isUninvolved(group.view());
+            boolean counts =
+                    needed.test(group.group())
+                            && !scope.isUninvolved(group)
+                            && !scope.isMoving(group);
             String cause = counts ? notReady(group, maxUnapplied) : null;
             if (cause != null && notReady.size() < MAX_REASONS) {
                 notReady.add("group " + group.group() + " " + cause);
@@ -203,6 +214,14 @@ public final class HostInspector {
             notReady.add("and " + more + " more groups are not ready");
         }
         return new Health(notLive, notReady, pending.stream().sorted().toList());
+    }
+
+    ReadinessScope scope(List<GroupHandle> groups, long maxUnapplied, Predicate<GroupId> needed) {
+        return new ReadinessScope(
+                self,
+                witnesses,
+                groups,
+                group -> needed.test(group.group()) && notReady(group, maxUnapplied) == null);
     }
 
     /** Returns why a group is not ready, or null if it is. */
@@ -219,6 +238,9 @@ public final class HostInspector {
         }
         if (roleView.leader() == null) {
             return ReadinessCheck.NO_LEADER;
+        }
+        if (ReadinessScope.isWitnessReplica(group) && !view.participation().isMember()) {
+            return "has no vote on this witness; if it lost its directory, run 'lockstep members replace'";
         }
         if (view.lagsForFullDisk()) {
             return "cannot serve reads: a full disk has left it without the latest entries";

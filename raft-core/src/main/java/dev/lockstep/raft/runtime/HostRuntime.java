@@ -178,6 +178,9 @@ public final class HostRuntime {
         List<RaftListener> listeners = new ArrayList<>(List.of(errors, parts.listener()));
         WitnessCheck witnessCheck = new WitnessCheck(parts.witnesses(), store.identity().node());
         listeners.add(witnessCheck);
+        Map<Long, GroupHandle> open = new ConcurrentHashMap<>();
+        boolean hasGroups = !store.replicas().isEmpty();
+        listeners.add(new RoleQueries(store.identity(), open, this::firstLoop, hasGroups));
         if (metrics != RaftMetrics.NONE) {
             listeners.add(new MetricsListener(store.identity().node(), metrics));
         }
@@ -194,7 +197,6 @@ public final class HostRuntime {
         SplittableRandom random =
                 new SplittableRandom(
                         parts.seed() ^ self.incarnation().hashCode() ^ self.bootNonce());
-        Map<Long, GroupHandle> open = new ConcurrentHashMap<>();
         hostLoops =
                 new CoreLoops(
                         self,
@@ -322,6 +324,7 @@ public final class HostRuntime {
         watch = new LoopWatch(clock, parts.stallTimeout(), listener);
         inspector =
                 new HostInspector(
+                        self.node(),
                         hostLoops,
                         logEvents,
                         writer,
@@ -373,6 +376,10 @@ public final class HostRuntime {
      * HostInspector#health} reports those stalls as not ready. Snapshot and query loops are
      * expected to be slow and are not watched.
      */
+    private CoreLoop firstLoop() {
+        return hostLoops.first();
+    }
+
     private void watchLoops(long stallNanos) {
         hostLoops.all().forEach(each -> watch.add(each.name(), each.loop(), true));
         watch.add("end", completionLoop, true);

@@ -1,12 +1,10 @@
 package dev.lockstep.raft.testkit;
 
-import java.util.function.Consumer;
-import dev.lockstep.raft.spi.Envelope;
-import dev.lockstep.raft.testkit.host.CheckpointFiles;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.application.Application;
 import dev.lockstep.raft.testkit.application.Registers;
@@ -14,6 +12,7 @@ import dev.lockstep.raft.testkit.check.Operation;
 import dev.lockstep.raft.testkit.check.Verdict;
 import dev.lockstep.raft.testkit.diagnosis.FailedRun;
 import dev.lockstep.raft.testkit.diagnosis.Values;
+import dev.lockstep.raft.testkit.host.CheckpointFiles;
 import dev.lockstep.raft.testkit.host.LogTimeChecker;
 import dev.lockstep.raft.testkit.host.SimulatedCluster;
 import dev.lockstep.raft.testkit.host.SimulatedMachine;
@@ -33,6 +32,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -98,7 +98,8 @@ public final class RaftSimulation {
                 faults -> javaLine(seed + "L", faults) + "\n    or: " + commandLine(seed, faults));
         hasLoadRun = seed % SEEDS_PER_LOAD_RUN == 0;
         isShortOfMemory = seed % SEEDS_PER_MEMORY_SHORTAGE == SEEDS_PER_MEMORY_SHORTAGE - 1;
-        hasCheckpoints = plan.ownState() && new SeededRandom(seed).fork("checkpoints").nextBoolean();
+        hasCheckpoints =
+                plan.ownState() && new SeededRandom(seed).fork("checkpoints").nextBoolean();
     }
 
     /** Creates a simulation of the given plan. The seed determines all random choices. */

@@ -127,8 +127,7 @@ public final class StateComparison {
         } else if (!verdicts.isEmpty()) {
             announce(round, Outcome.OUTVOTED, List.copyOf(verdicts.keySet()));
         } else {
-            announce(
-                    round, silent.isEmpty() ? Outcome.NO_MAJORITY : Outcome.UNDECIDED, silent);
+            announce(round, silent.isEmpty() ? Outcome.NO_MAJORITY : Outcome.UNDECIDED, silent);
         }
         verdicts.keySet().removeAll(needed);
         StateVerdict own = verdicts.remove(env.self());
@@ -162,10 +161,7 @@ public final class StateComparison {
     /** Returns whether the other running voters are a quorum, with a full replica to lead it. */
     private boolean leavesQuorum(ReplicaId leaving, HashRound round) {
         Predicate<ReplicaId> remains =
-                voter ->
-                        !voter.equals(leaving)
-                                && isRunning(voter)
-                                && hasResponded(voter, round);
+                voter -> !voter.equals(leaving) && isRunning(voter) && hasResponded(voter, round);
         return fullVoters().anyMatch(remains)
                 && Quorum.reached(configurations.membership(), voter -> remains.test(voter) ? 1 : 0)
                         > 0;
@@ -220,8 +216,7 @@ public final class StateComparison {
         Standing standing =
                 !hasOthers
                         ? Standing.CLEARED
-                        : rounds()
-                                .filter(each -> each.index > afterIndex)
+                        : rounds().filter(each -> each.index > afterIndex)
                                 .sorted(Comparator.comparingLong(each -> -each.index))
                                 .map(each -> standing(replica, each))
                                 .filter(each -> each != Standing.PENDING)
@@ -254,16 +249,13 @@ public final class StateComparison {
         // Of two that have both just opened, neither is known to be right, and one must serve.
         boolean winsTie =
                 replica.equals(env.self())
-                        && round.replicas().stream()
-                                .filter(isOther)
-                                .allMatch(asking::contains);
+                        && round.replicas().stream().filter(isOther).allMatch(asking::contains);
         return standsOut && !winsTie ? Standing.DIFFERS : Standing.CLEARED;
     }
 
     /** Returns whether a replica has reported a hash of any scheme at the round's index. */
     private boolean hasReported(ReplicaId replica, HashRound round) {
-        return rounds()
-                .anyMatch(each -> each.index == round.index && each.of(replica) != null);
+        return rounds().anyMatch(each -> each.index == round.index && each.of(replica) != null);
     }
 
     private Stream<HashRound> rounds() {

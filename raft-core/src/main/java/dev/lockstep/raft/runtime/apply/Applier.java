@@ -1,8 +1,5 @@
 package dev.lockstep.raft.runtime.apply;
 
-import dev.lockstep.raft.spi.SnapshotStore;
-import dev.lockstep.raft.runtime.strategy.MemoryStrategy;
-import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.applied.AppliedState;
 import dev.lockstep.raft.core.divergence.ComparisonKind;
 import dev.lockstep.raft.model.Entry;
@@ -22,6 +19,8 @@ import dev.lockstep.raft.runtime.queue.ApplyLoad;
 import dev.lockstep.raft.runtime.queue.ApplyQueue;
 import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.runtime.request.ResultReceiver;
+import dev.lockstep.raft.runtime.strategy.MemoryStrategy;
+import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.runtime.subscription.EventCollector;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.spi.Clock;
@@ -29,6 +28,7 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.LazyResults;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.ScheduledCommand;
+import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.List;
 import java.util.Objects;
@@ -526,7 +526,8 @@ public final class Applier {
     public StateSnapshots newSnapshots(SnapshotStore store) {
         SnapshotStrategy strategy =
                 durable == null ? new MemoryStrategy(group, store, machine) : durable.strategy();
-        return new StateSnapshots(group, machine, strategy, durable, applyQueue, events, clock, this);
+        return new StateSnapshots(
+                group, machine, strategy, durable, applyQueue, events, clock, this);
     }
 
     /** Refuses reads until a snapshot is restored. Called before the first entry. */

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.runtime.apply;
 
-import dev.lockstep.raft.runtime.strategy.StreamStrategy;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.GroupId;
@@ -11,6 +10,7 @@ import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.backup.RecoveredHistory;
 import dev.lockstep.raft.runtime.checkpoint.CheckpointStrategy;
+import dev.lockstep.raft.runtime.strategy.StreamStrategy;
 import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.Note;

@@ -1,7 +1,5 @@
 package dev.lockstep.raft.runtime.apply;
 
-import java.util.concurrent.atomic.AtomicBoolean;
-import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.applied.AppliedState;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
@@ -11,12 +9,14 @@ import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
+import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.spi.SnapshotReader;
 import dev.lockstep.raft.spi.SnapshotSection;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /** Replaces the applied state with a snapshot. Runs on the apply thread. */

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.runtime.apply;
 
-import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.SnapshotMeta;
@@ -8,6 +7,7 @@ import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.queue.ApplyLoad;
 import dev.lockstep.raft.runtime.queue.ApplyQueue;
+import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.DurableStateMachine;
@@ -145,7 +145,9 @@ public final class StateSnapshots {
         load.capturing(true);
         CapturedState captured;
         try {
-            captured = new CapturedState(applier.state().save(), byReference ? null : strategy.capture());
+            captured =
+                    new CapturedState(
+                            applier.state().save(), byReference ? null : strategy.capture());
         } catch (Throwable e) {
             failed.accept(e);
             return;

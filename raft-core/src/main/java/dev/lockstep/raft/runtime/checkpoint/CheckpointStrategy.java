@@ -1,19 +1,18 @@
 package dev.lockstep.raft.runtime.checkpoint;
 
-import java.util.function.Consumer;
-import dev.lockstep.raft.spi.SnapshotSource;
-import dev.lockstep.raft.runtime.strategy.StreamStrategy;
-import dev.lockstep.raft.runtime.strategy.Receipt;
-import dev.lockstep.raft.runtime.strategy.ExpiringFiles;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.PartialSnapshot;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
+import dev.lockstep.raft.runtime.strategy.ExpiringFiles;
+import dev.lockstep.raft.runtime.strategy.Receipt;
+import dev.lockstep.raft.runtime.strategy.StreamStrategy;
 import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.PrivateFiles;
+import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.SnapshotStore;
 import java.io.IOException;
 import java.io.InputStream;
@@ -24,6 +23,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -183,8 +183,7 @@ public final class CheckpointStrategy extends StreamStrategy implements Expiring
     }
 
     @Override
-    public Payload read(SnapshotId id, long offset, int maxBytes)
-            throws IOException {
+    public Payload read(SnapshotId id, long offset, int maxBytes) throws IOException {
         Checkpoints.Published found = find(id);
         if (found == null) {
             return store.read(group, id, offset, maxBytes);

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.health;
 
 import dev.lockstep.raft.model.HostFinding;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,6 +16,9 @@ public final class ReadinessCheck {
 
     /** The cause of a replica that has no leader. */
     public static final String NO_LEADER = "knows no leader";
+
+    /** The reason of a listed witness that no group has as a voter. */
+    public static final String NO_VOTE = "this witness votes in no group";
 
     /** Some causes include a count, so thousands of groups may have different ones. */
     private static final int MAX_CAUSES = 10;
@@ -65,6 +69,14 @@ public final class ReadinessCheck {
                             "Run 'lockstep drain --undo' when the maintenance is finished."));
         }
         return findings;
+    }
+
+    public static HostFinding withoutVote(NodeId witness) {
+        return HostFinding.warning(
+                NAME,
+                NO_VOTE,
+                "Wait if the cluster is starting for the first time. Otherwise run 'lockstep members add %s --witness --all-groups', or 'lockstep members replace %s --all-groups' if it lost its directory. If this node was removed, stop it."
+                        .formatted(witness, witness));
     }
 
     private static HostFinding notServing(String cause, List<String> groups) {

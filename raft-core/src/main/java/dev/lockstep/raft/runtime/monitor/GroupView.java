@@ -34,6 +34,7 @@ public final class GroupView {
     private static final AtomicLongFieldUpdater<GroupView> UNAPPLIED_BYTES =
             AtomicLongFieldUpdater.newUpdater(GroupView.class, "unappliedBytes");
 
+    private final Participation participation = new Participation();
     private volatile Supplier<QuotaUse> sessionUse = () -> QuotaUse.NONE;
     private volatile RoleView roleView = new RoleView(Role.FOUNDING, 0, null, null);
     private volatile @Nullable Configuration configuration;
@@ -63,6 +64,7 @@ public final class GroupView {
     private volatile TimerStatus timers = TimerStatus.NONE;
 
     private volatile @Nullable String comparisonWait;
+    private volatile boolean failedComparison;
 
     private record FailedSnapshot(long index, String message) {}
 
@@ -72,6 +74,10 @@ public final class GroupView {
 
     public RoleView roleView() {
         return roleView;
+    }
+
+    public Participation participation() {
+        return participation;
     }
 
     /** Returns the configuration, or null before bootstrap. */
@@ -196,6 +202,15 @@ public final class GroupView {
 
     public void comparisonWait(@Nullable String cause) {
         comparisonWait = cause;
+    }
+
+    /** Returns whether the state has differed from the other replicas' since it was opened. */
+    public boolean hasFailedComparison() {
+        return failedComparison;
+    }
+
+    public void failedComparison(boolean differs) {
+        failedComparison = differs;
     }
 
     public void diskFull(@Nullable Fault now) {
@@ -334,6 +349,8 @@ public final class GroupView {
         failedSnapshot = null;
         stateDifference = null;
         comparisonWait = null;
+        failedComparison = false;
+        participation.reset();
     }
 
     public QuotaUse sessionUse() {

@@ -75,6 +75,8 @@ public final class StatusPublisher {
 
     public void configurationChanged(Configuration configuration) {
         log.info(LOG, "{} on {}: {}", group, self, describe(configuration));
+        boolean isFromDisk = view.configuration() == null && !view.lacksRecord();
+        view.participation().configured(configuration.membership(), self, isFromDisk);
         view.configurationChanged(configuration);
         listener.configurationChanged(group, configuration);
     }

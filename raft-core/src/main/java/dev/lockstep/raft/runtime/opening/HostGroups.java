@@ -49,6 +49,9 @@ import org.slf4j.LoggerFactory;
 public final class HostGroups {
     private static final Logger LOG = LoggerFactory.getLogger(HostGroups.class);
 
+    /** How long a replica that is no initial voter is taken for new without a leader's word. */
+    private static final int PRESUMED_NEW_ELECTION_TIMEOUTS = 4;
+
     /** Open groups by key. Modified only by this class, under its lock. */
     private final Map<Long, GroupHandle> open;
 
@@ -83,6 +86,9 @@ public final class HostGroups {
 
     /** The total over all groups. */
     private final LongAdder pendingBytes = new LongAdder();
+
+    /** Whether a group was opened while all earlier ones served, which ends the host's start. */
+    private boolean hasServed;
 
     private boolean closed;
 
@@ -270,6 +276,17 @@ public final class HostGroups {
             if (holdBack != null) {
                 holdBack.follow(handle.view()::configuration);
             }
+            hasServed = hasServed || servesItsGroups();
+            if (hasServed) {
+                view.participation().addedToServingHost();
+                if (!founders.contains(store.identity().node())) {
+                    long nanos = groupOptions.electionTimeout().toNanos();
+                    view.participation()
+                            .presumeNewUntil(
+                                    first.clock().nanoTime()
+                                            + PRESUMED_NEW_ELECTION_TIMEOUTS * nanos);
+                }
+            }
             open.put(group.key(), handle);
         }
         first.metrics().groupOpened(group);
@@ -291,6 +308,18 @@ public final class HostGroups {
                         seed,
                         false));
         return handle;
+    }
+
+    private boolean servesItsGroups() {
+        boolean any = false;
+        for (GroupHandle group : open.values()) {
+            if (group.catchUp().hasCaughtUp()) {
+                any = true;
+            } else if (!group.view().isPending() && !group.view().awaitsVoters()) {
+                return false;
+            }
+        }
+        return any;
     }
 
     /** Returns the stored replicas that are not open, sorted by group. */

@@ -172,6 +172,7 @@ final class OpeningComparison {
     private void onStanding(Standing standing) {
         silentNanos = 0;
         differs |= standing == Standing.DIFFERS;
+        context.view().failedComparison(differs);
         if (standing == Standing.CLEARED) {
             end();
         }

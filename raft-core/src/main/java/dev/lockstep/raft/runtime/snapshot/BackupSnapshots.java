@@ -1,6 +1,5 @@
 package dev.lockstep.raft.runtime.snapshot;
 
-import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.model.GroupId;
@@ -9,6 +8,7 @@ import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.runtime.backup.BackupStream;
 import dev.lockstep.raft.runtime.loop.Throwables;
+import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.spi.SnapshotReader;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,15 +1,15 @@
 package dev.lockstep.raft.runtime.snapshot;
 
-import java.util.function.Consumer;
-import dev.lockstep.raft.runtime.strategy.ExpiringFiles;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.runtime.apply.StateSnapshots;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.strategy.ExpiringFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 

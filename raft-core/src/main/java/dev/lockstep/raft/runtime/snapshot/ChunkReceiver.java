@@ -1,8 +1,5 @@
 package dev.lockstep.raft.runtime.snapshot;
 
-import java.io.Closeable;
-import dev.lockstep.raft.runtime.strategy.Receipt;
-import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.core.event.SnapshotTask;
@@ -15,6 +12,9 @@ import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.apply.StateSnapshots;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
+import dev.lockstep.raft.runtime.strategy.Receipt;
+import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
+import java.io.Closeable;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +61,9 @@ final class ChunkReceiver {
 
     void storeChunk(SnapshotTask.StoreChunk task) {
         admission.storeStarted();
-        receive(task.id(), () -> proceed(task.id(), store.receive(task.id(), task.offset(), task.bytes())));
+        receive(
+                task.id(),
+                () -> proceed(task.id(), store.receive(task.id(), task.offset(), task.bytes())));
     }
 
     /**
@@ -102,7 +104,8 @@ final class ChunkReceiver {
             return continueWith(id, () -> proceed(id, unfinished.next().run()));
         }
         if (receipt instanceof Receipt.NeedsLocalState needs) {
-            applied.captureForReuse(local -> receive(id, () -> proceed(id, needs.next().run(local))));
+            applied.captureForReuse(
+                    local -> receive(id, () -> proceed(id, needs.next().run(local))));
             return null;
         }
         return stored(id, ((Receipt.Stored) receipt).nextOffset());

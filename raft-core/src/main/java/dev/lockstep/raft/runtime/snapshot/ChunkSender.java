@@ -1,6 +1,5 @@
 package dev.lockstep.raft.runtime.snapshot;
 
-import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.SnapshotChunk;
@@ -8,6 +7,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotId;
+import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.spi.SnapshotReader;
 import java.io.EOFException;
 import java.io.FileNotFoundException;

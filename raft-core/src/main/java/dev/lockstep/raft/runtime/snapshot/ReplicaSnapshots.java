@@ -120,7 +120,16 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
 
     private SnapshotWrite.Context writeContext() {
         return new SnapshotWrite.Context(
-                group, replica, log, applied, sync, stored, memory, writeLoop, this::taken, this::failed);
+                group,
+                replica,
+                log,
+                applied,
+                sync,
+                stored,
+                memory,
+                writeLoop,
+                this::taken,
+                this::failed);
     }
 
     /**

@@ -14,8 +14,8 @@ import dev.lockstep.raft.runtime.monitor.GroupView;
 import org.slf4j.Logger;
 
 /**
- * Serves the requests for a snapshot or a backup as snapshots are taken, fail or are lost. Called on
- * the core loop.
+ * Serves the requests for a snapshot or a backup as snapshots are taken, fail or are lost. Called
+ * on the core loop.
  */
 final class SnapshotRequests {
     private static final Logger LOG = Loggers.of(ReplicaSnapshots.class);
@@ -51,7 +51,9 @@ final class SnapshotRequests {
                         this::lost);
     }
 
-    /** Requests a snapshot that covers an index. The sender checks that an existing one is there. */
+    /**
+     * Requests a snapshot that covers an index. The sender checks that an existing one is there.
+     */
     void add(long index, Waiter<Long> waiter, ChunkSender sender) {
         waiters.add(index, waiter);
         long newest = stored.newest();

@@ -1,8 +1,5 @@
 package dev.lockstep.raft.runtime.snapshot;
 
-import java.util.function.LongSupplier;
-import java.util.function.BiConsumer;
-import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.model.GroupId;
@@ -15,16 +12,19 @@ import dev.lockstep.raft.runtime.files.CopySpace;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
+import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.SnapshotWriter;
 import java.io.IOException;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Takes one snapshot: captures the state on the apply thread, and writes it on a snapshot loop. Ends
- * its turn, and reports the outcome on the core loop.
+ * Takes one snapshot: captures the state on the apply thread, and writes it on a snapshot loop.
+ * Ends its turn, and reports the outcome on the core loop.
  */
 final class SnapshotWrite {
     private static final Logger LOG = Loggers.of(ReplicaSnapshots.class);

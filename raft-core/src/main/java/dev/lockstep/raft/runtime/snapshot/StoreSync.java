@@ -9,7 +9,9 @@ import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import org.slf4j.Logger;
 
-/** Syncs a state machine's store for work on a snapshot loop, and says when to stop. Thread-safe. */
+/**
+ * Syncs a state machine's store for work on a snapshot loop, and says when to stop. Thread-safe.
+ */
 final class StoreSync {
     private static final Logger LOG = Loggers.of(ReplicaSnapshots.class);
 

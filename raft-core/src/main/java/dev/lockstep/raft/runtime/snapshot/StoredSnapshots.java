@@ -1,7 +1,5 @@
 package dev.lockstep.raft.runtime.snapshot;
 
-import dev.lockstep.raft.runtime.strategy.ExpiringFiles;
-import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.model.GroupId;
@@ -12,6 +10,8 @@ import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.runtime.apply.StateSnapshots;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
+import dev.lockstep.raft.runtime.strategy.ExpiringFiles;
+import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.spi.EventLoop;
 import java.io.IOException;
 import java.util.concurrent.Executor;
@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Finds the snapshots that an earlier replica has left, and deletes those that are no longer needed.
- * Called on the core loop unless noted.
+ * Finds the snapshots that an earlier replica has left, and deletes those that are no longer
+ * needed. Called on the core loop unless noted.
  */
 final class StoredSnapshots {
     private static final Logger LOG = Loggers.of(ReplicaSnapshots.class);

@@ -29,7 +29,9 @@ public interface SnapshotStrategy {
     /** Captures the application's whole state. Called on the apply thread. */
     SnapshotSource capture() throws IOException;
 
-    /** Returns whether a snapshot is the full copy of a store, which has its own turn and thread. */
+    /**
+     * Returns whether a snapshot is the full copy of a store, which has its own turn and thread.
+     */
     boolean isCopy(SnapshotMeta meta);
 
     /** Returns whether the state machine's store must be synced before a snapshot is written. */

@@ -3,20 +3,26 @@ package dev.lockstep.raft.runtime.witness;
 import dev.lockstep.raft.message.AttributesReply;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.RequestAttributes;
+import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.capability.AttributeExchange;
 import dev.lockstep.raft.runtime.group.GroupHandle;
+import dev.lockstep.raft.runtime.monitor.Participation.NodeRole;
 import dev.lockstep.raft.runtime.turn.CoreLoop;
 import dev.lockstep.raft.spi.HostIdentity;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks for and tells the names of open groups, which frames carry only as keys. The exchange uses
- * the attribute messages with an even ID, which {@link AttributeExchange} never draws. Confined to
- * the first core loop.
+ * Asks for and tells the names of open groups, which frames carry only as keys. A leader also tells
+ * the role of the node that asks. The exchange uses the attribute messages with an even ID, which
+ * {@link AttributeExchange} never draws. Confined to the first core loop.
  */
 public final class GroupNames {
     /** In place of a key, asks for one reply per open group. */
@@ -24,6 +30,7 @@ public final class GroupNames {
 
     private static final long ID = 2;
     private static final String NAME = "group";
+    private static final String ROLE = "role";
 
     private final CoreLoop loop;
     private final ReplicaId self;
@@ -53,7 +60,16 @@ public final class GroupNames {
         return name == null ? null : GroupId.of(name);
     }
 
-    void ask(NodeId node, long key) {
+    /** Returns the role that a reply gives this node, or null unless a leader has sent one. */
+    static @Nullable NodeRole roleIn(AttributesReply reply) {
+        String name = reply.attributes().get(ROLE);
+        return Stream.of(NodeRole.values())
+                .filter(role -> role.name().equals(name))
+                .findAny()
+                .orElse(null);
+    }
+
+    public void ask(NodeId node, long key) {
         loop.send(node, self, key, new RequestAttributes(ID, 0));
     }
 
@@ -67,10 +83,24 @@ public final class GroupNames {
 
     private void reply(NodeId to, long key) {
         GroupHandle group = open.get(key);
-        Map<String, String> name =
-                group == null || group.context().isClosing()
-                        ? Map.of()
-                        : Map.of(NAME, group.group().name());
-        loop.send(to, self, key, new AttributesReply(ID, name));
+        Map<String, String> fields = new TreeMap<>();
+        if (group != null && !group.context().isClosing()) {
+            fields.put(NAME, group.group().name());
+            Configuration known = group.view().configuration();
+            if (known != null && group.view().roleView().role() == Role.LEADER) {
+                fields.put(ROLE, roleOf(to, known.membership()).name());
+            }
+        }
+        loop.send(to, self, key, new AttributesReply(ID, fields));
+    }
+
+    private static NodeRole roleOf(NodeId node, Membership members) {
+        if (members.on(node) == null) {
+            return NodeRole.NONE;
+        }
+        boolean votes =
+                members.replicas().stream()
+                        .anyMatch(each -> each.node().equals(node) && members.isVoter(each));
+        return votes ? NodeRole.VOTER : NodeRole.LEARNER;
     }
 }

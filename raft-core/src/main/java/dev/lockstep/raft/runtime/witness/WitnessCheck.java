@@ -45,6 +45,10 @@ public final class WitnessCheck implements RaftListener {
         this.self = self;
     }
 
+    public boolean isWitness() {
+        return listed.nodes().contains(self);
+    }
+
     /**
      * Returns whether this host is a listed witness that has no part in a group. It opens every
      * group of the other hosts, but hears from a leader only as a member.

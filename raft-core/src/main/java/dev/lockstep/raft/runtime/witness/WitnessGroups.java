@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.monitor.Participation.NodeRole;
 import dev.lockstep.raft.runtime.opening.HostGroups;
 import dev.lockstep.raft.runtime.opening.NewGroups;
 import dev.lockstep.raft.runtime.turn.CoreLoop;
@@ -107,6 +108,11 @@ public final class WitnessGroups {
             return true;
         }
         if (GroupNames.isReply(message)) {
+            GroupHandle asker = open.get(key);
+            NodeRole role = GroupNames.roleIn((AttributesReply) message);
+            if (asker != null && role != null && !asker.view().participation().isMember()) {
+                asker.view().participation().leaderReported(role);
+            }
             if (active && key != GroupNames.ALL) { // an older host replies with its attributes
                 loop.post(() -> onReply(from, key, (AttributesReply) message));
             }

@@ -1,19 +1,19 @@
 package dev.lockstep.raft.testkit.check;
 
-import java.util.Objects;
-import java.nio.file.Path;
-import java.io.PushbackInputStream;
-import java.io.DataInputStream;
-import dev.lockstep.raft.spi.SnapshotSource;
-import dev.lockstep.raft.spi.CheckpointStateMachine;
-import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.Note;
+import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.safety.GroupRecord;
+import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.PushbackInputStream;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * A {@link WatchedStateMachine} for durable state machines. Each commit stores the index of its
@@ -82,7 +82,9 @@ final class WatchedDurableMachine extends WatchedStateMachine {
 
     @Override
     public SnapshotSource snapshot() {
-        return delegate() instanceof CheckpointStateMachine ? delegate().snapshot() : super.snapshot();
+        return delegate() instanceof CheckpointStateMachine
+                ? delegate().snapshot()
+                : super.snapshot();
     }
 
     /** A packed checkpoint is a single 0 or starts with 1, and an index starts with 0. */

@@ -1,7 +1,5 @@
 package dev.lockstep.raft.testkit.check;
 
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
@@ -15,6 +13,8 @@ import dev.lockstep.raft.testkit.safety.GroupRecord;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Checks a state machine's commands, results and events against those of the other replicas. */
@@ -50,7 +50,8 @@ class WatchedStateMachine extends TransparentMachine {
     public Supplier<Payload> applyLazily(Command command, EventSink events) {
         checker.breachIfAny(record.applied(node, command));
         AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
-        Output output = Output.of(sink -> encode(super.applyLazily(command, sink), failure), events);
+        Output output =
+                Output.of(sink -> encode(super.applyLazily(command, sink), failure), events);
         checker.breachIfAny(record.answered(node, command.position(), output));
         return () -> {
             RuntimeException thrown = failure.get();

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.testkit.diagnosis;
 
-import java.util.function.Function;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PublishedEvent;
 import dev.lockstep.raft.spi.Command;
@@ -8,6 +7,7 @@ import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /** The result and the events of one command, which must be equal on all replicas. */
 public record Output(Payload result, List<PublishedEvent> events) {

@@ -1,10 +1,10 @@
 package dev.lockstep.raft.testkit.host;
 
-import java.nio.file.Path;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.machine.TransparentMachine;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.OptionalLong;
 
 /** Simulates silent memory corruption: a flipped bit changes the state hash but no result. */

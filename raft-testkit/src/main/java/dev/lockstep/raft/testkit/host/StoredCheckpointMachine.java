@@ -1,9 +1,9 @@
 package dev.lockstep.raft.testkit.host;
 
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
-import dev.lockstep.raft.model.NodeId;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
@@ -40,9 +40,8 @@ final class StoredCheckpointMachine extends StoredMachine implements CheckpointS
         files.addSharedFiles(Files.createDirectory(target));
         SnapshotSource state = super.snapshot();
         try (DataOutputStream out =
-                        new DataOutputStream(
-                                new BufferedOutputStream(
-                                        Files.newOutputStream(target.resolve(STATE))))) {
+                new DataOutputStream(
+                        new BufferedOutputStream(Files.newOutputStream(target.resolve(STATE))))) {
             state.writeTo(out);
         } finally {
             state.close();

@@ -3,6 +3,7 @@ package dev.lockstep.raft.testkit.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.model.HostFinding;
+import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
@@ -124,6 +125,50 @@ class WitnessBootstrapTest {
         wipe(Wipe.WITNESS, witness);
         world.pass(Duration.ofSeconds(10));
         assertThat(isReady(witness)).isFalse();
+    }
+
+    @Test
+    void witnessIsReadyOnlyWhileItVotes() throws IOException {
+        bootstrapWithoutWitness();
+        assertThat(hosts.get(witness).health().notReady())
+                .containsExactly("this witness votes in no group");
+        assertThat(hosts.get(witness).findings())
+                .anyMatch(each -> each.isAlarm() && each.check().equals("ready"));
+        change("a", MembershipChange.builder().addWitness("w"));
+        await("a witness that one group uses", () -> isReady(witness));
+        change("a", MembershipChange.builder().remove("w"));
+        await("the removal", () -> !isReady(witness));
+    }
+
+    /** The bootstrap records omit this witness, so only the leaders know that it had a vote. */
+    @Test
+    void addedWitnessThatLostItsDiskIsNotReadyUntilAllGroupsHaveReplacedIt() throws IOException {
+        bootstrapWithoutWitness();
+        for (String group : List.of("a", "b")) {
+            change(group, MembershipChange.builder().addWitness("w"));
+            world.join(hosts.get(N1).group(group).awaitVoter(witness));
+        }
+        kill(witness);
+        world.wipe(witness);
+        start(witness);
+        for (String group : List.of("a", "b")) {
+            world.pass(Duration.ofSeconds(10));
+            assertThat(isReady(witness)).as("before its replacement in " + group).isFalse();
+            change(group, MembershipChange.builder().replace("w"));
+        }
+        await("the witness", () -> isReady(witness));
+    }
+
+    private void bootstrapWithoutWitness() throws IOException {
+        create(1, "w");
+        for (String group : List.of("a", "b")) {
+            FULL.forEach(node -> world.open(hosts.get(node), group, FULL, new Sum()));
+        }
+        world.pass(Duration.ofSeconds(10));
+    }
+
+    private void change(String group, MembershipChange.Builder change) {
+        world.join(hosts.get(N1).group(group).changeMembers(change.build()));
     }
 
     private void create(long seed, String witnessName) throws IOException {

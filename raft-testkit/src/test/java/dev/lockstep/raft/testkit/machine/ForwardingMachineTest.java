@@ -1,19 +1,17 @@
 package dev.lockstep.raft.testkit.machine;
 
-import dev.lockstep.raft.runtime.request.KeepAliveMachine;
-import dev.lockstep.raft.spi.LazyResults;
-import dev.lockstep.raft.spi.Note;
-import dev.lockstep.raft.spi.DurableStateMachine;
-import dev.lockstep.raft.spi.CheckpointStateMachine;
-import org.junit.jupiter.api.Test;
-import java.nio.file.Path;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.QuotaUse;
+import dev.lockstep.raft.runtime.request.KeepAliveMachine;
+import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.LazyResults;
+import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.DataInputStream;
@@ -21,12 +19,14 @@ import java.io.InputStream;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -118,7 +118,9 @@ class ForwardingMachineTest {
             StateMachine target =
                     (StateMachine)
                             Proxy.newProxyInstance(
-                                    getClass().getClassLoader(), types, (proxy, method, args) -> null);
+                                    getClass().getClassLoader(),
+                                    types,
+                                    (proxy, method, args) -> null);
             StateMachine view = wrap(target);
             for (Class<?> type : TransparentMachine.INTERFACES) {
                 assertThat(type.isInstance(view)).as("%s", type).isEqualTo(type.isInstance(target));
