@@ -30,6 +30,7 @@ import dev.lockstep.raft.spi.MemoryUse;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.spi.StoredReplica;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -81,6 +82,9 @@ public final class HostGroups {
     private final boolean startedWithGroups;
 
     private final Map<GroupId, GroupRemoval> removing = new TreeMap<>();
+
+    /** The closed groups whose replicas knew of their removal, which their logs may lack. */
+    private final Set<GroupId> noLongerMember = new HashSet<>();
 
     private final Set<GroupHandle> resetting = ConcurrentHashMap.newKeySet();
 
@@ -288,6 +292,7 @@ public final class HostGroups {
                 }
             }
             open.put(group.key(), handle);
+            noLongerMember.remove(group);
         }
         first.metrics().groupOpened(group);
         NodeId self = store.identity().node();
@@ -347,7 +352,10 @@ public final class HostGroups {
             removal =
                     new GroupRemoval(
                             group,
-                            evenIfMember,
+                            evenIfMember
+                                    || noLongerMember.contains(group)
+                                    || (closing != null
+                                            && closing.context().removal().isConfirmed()),
                             store,
                             writer,
                             callbacks,
@@ -429,6 +437,9 @@ public final class HostGroups {
         }
         synchronized (this) {
             removing.remove(group);
+            if (deleted) {
+                noLongerMember.remove(group);
+            }
         }
         placement.release(group, new CompletableFuture<>());
     }
@@ -486,6 +497,9 @@ public final class HostGroups {
         first.metrics().groupClosed(handle.group()); // before it can be opened again
         synchronized (this) {
             open.remove(handle.group().key(), handle);
+            if (handle.context().removal().isConfirmed()) {
+                noLongerMember.add(handle.group());
+            }
         }
         placement.release(handle.group(), handle.lifecycle().idle());
     }

@@ -206,6 +206,10 @@ class MovedReplicaTest {
         cluster.waitUntil("n3 knows", stale::isRemoved);
         assertThat(stale.members()).isEqualTo(on("n4").members());
         assertThat(stale.formerMembers()).contains(NodeId.of("n3"));
+
+        stale.close();
+        cluster.join(cluster.host("n3").remove(GROUP));
+        assertThat(cluster.host("n3").unopened()).isEmpty();
     }
 
     @Test
