@@ -57,8 +57,11 @@ public record GroupView(GroupDetail detail) {
         return isVoter(node) || members().joining().contains(node);
     }
 
+    /** For a while, the leader also lists a replaced incarnation: first, and as unreachable. */
     public Optional<PeerInfo> peer(String node) {
-        return detail.peers().stream().filter(peer -> peer.node().equals(node)).findFirst();
+        return detail.peers().stream()
+                .filter(peer -> peer.node().equals(node))
+                .reduce((first, next) -> first.reachable() && !next.reachable() ? first : next);
     }
 
     /** Returns whether the leader reports that it cannot reach the node. */
