@@ -370,16 +370,16 @@ public final class HostRuntime {
         return failStop;
     }
 
+    private CoreLoop firstLoop() {
+        return hostLoops.first();
+    }
+
     /**
      * Starts stall detection. Only the core and completion loops affect liveness: a restart does
      * not repair a disk, and a state machine may be restoring a large snapshot. {@link
      * HostInspector#health} reports those stalls as not ready. Snapshot and query loops are
      * expected to be slow and are not watched.
      */
-    private CoreLoop firstLoop() {
-        return hostLoops.first();
-    }
-
     private void watchLoops(long stallNanos) {
         hostLoops.all().forEach(each -> watch.add(each.name(), each.loop(), true));
         watch.add("end", completionLoop, true);

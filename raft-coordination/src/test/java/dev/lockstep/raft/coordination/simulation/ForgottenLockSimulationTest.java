@@ -1,15 +1,13 @@
 package dev.lockstep.raft.coordination.simulation;
 
-import org.junit.jupiter.api.BeforeEach;
-import org.slf4j.LoggerFactory;
-import ch.qos.logback.core.read.ListAppender;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.Level;
 import static dev.lockstep.raft.coordination.simulation.CoordinationSimulation.LEASE_TTL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.FencedLock;
 import dev.lockstep.raft.coordination.LockLostException;
@@ -19,10 +17,12 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** Checks the ways in which one lock ends without its holder's call, while the lease goes on. */
 class ForgottenLockSimulationTest {

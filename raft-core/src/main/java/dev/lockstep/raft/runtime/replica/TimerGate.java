@@ -23,6 +23,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -142,7 +143,7 @@ final class TimerGate {
         if (survey == null || survey.term != term) {
             survey = new Survey(term, context.nextId());
         }
-        if (!command.equals(survey.command)) {
+        if (!Objects.equals(command, survey.command)) {
             survey.command = command;
             survey.commandIndex = driver.core().appliedIndex();
         }
@@ -159,7 +160,7 @@ final class TimerGate {
             return isLower;
         }
         Member member = current.members.computeIfAbsent(replica, unused -> new Member());
-        if (command.equals(member.agreed)) {
+        if (Objects.equals(command, member.agreed)) {
             return false;
         }
         if (!releases.tellsSchedule(replica.node())) {
@@ -183,7 +184,7 @@ final class TimerGate {
         Member member = survey.members.get(from);
         if (member != null && reply.outcome() == ProposalReply.Outcome.DONE) {
             Payload answer = reply.result();
-            boolean agrees = answer.size() > 0 && answer.from(1).equals(survey.command);
+            boolean agrees = answer.size() > 0 && Objects.equals(answer.from(1), survey.command);
             if (agrees) {
                 member.agreed = survey.command;
             }

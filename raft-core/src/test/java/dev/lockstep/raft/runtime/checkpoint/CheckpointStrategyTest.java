@@ -70,7 +70,10 @@ class CheckpointStrategyTest {
     private static SnapshotMeta at(long index) {
         ReplicaId voter = new ReplicaId(NodeId.of("n1"), new UUID(1, 1));
         return new SnapshotMeta(
-                new LogPosition(1, index), 0, new Membership(List.of(voter), List.of(), List.of()), 0);
+                new LogPosition(1, index),
+                0,
+                new Membership(List.of(voter), List.of(), List.of()),
+                0);
     }
 
     private static SnapshotId checkpoint(CheckpointStrategy strategy, long index)

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.LogText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -23,7 +24,7 @@ final class RunningCallback {
     final Object origin;
 
     private final CallbackThread thread;
-    private volatile long runningNanos;
+    private final AtomicLong runningNanos = new AtomicLong();
     private long ticks;
     private long stalledNanos;
     private boolean leading;
@@ -39,7 +40,7 @@ final class RunningCallback {
     }
 
     long runningNanos() {
-        return runningNanos;
+        return runningNanos.get();
     }
 
     boolean awaitsCompletion() {
@@ -65,7 +66,7 @@ final class RunningCallback {
     /** Counts a tick, and returns true once when the callback has reached the limit. */
     boolean tick(long tickNanos, long limitNanos) {
         ticks++;
-        runningNanos += tickNanos;
+        runningNanos.addAndGet(tickNanos);
         boolean leadingNow = source.isLeading.getAsBoolean();
         if (leadingNow != leading) {
             leading = leadingNow;

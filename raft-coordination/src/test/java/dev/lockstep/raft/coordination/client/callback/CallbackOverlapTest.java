@@ -94,7 +94,7 @@ class CallbackOverlapTest {
 
     private static void computeUntilSlow() {
         while (!isSlow(CallbackThread.currentCallback())) {
-            Thread.yield();
+            Thread.onSpinWait();
         }
     }
 
