@@ -1,11 +1,13 @@
 package dev.lockstep.raft.cli.remote;
 
+import dev.lockstep.raft.admin.api.FaultInfo;
 import dev.lockstep.raft.admin.api.GroupDetail;
 import dev.lockstep.raft.admin.api.GroupInfo;
 import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.PeerInfo;
 import dev.lockstep.raft.cli.console.CommandException;
 import dev.lockstep.raft.cli.console.Exit;
+import dev.lockstep.raft.model.Fault;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -96,8 +98,22 @@ public record GroupView(GroupDetail detail) {
 
     /** Returns whether a replica, in a later report, is empty or lacks what it has acknowledged. */
     public boolean lacksData(GroupInfo replica) {
-        return replica.lastIndex()
-                < Math.max(1, peer(replica.node()).map(PeerInfo::match).orElse(0L));
+        long acknowledged = peer(replica.node()).map(PeerInfo::match).orElse(0L);
+        return isOtherIncarnation(replica) || replica.lastIndex() < Math.max(1, acknowledged);
+    }
+
+    /**
+     * A replica on a wiped disk installs a snapshot that is offered to its predecessor, so its data
+     * does not show that it is the member. It also reports {@code AMNESIA} after its replacement,
+     * until it has received that configuration, but it is not a voter before then.
+     */
+    private boolean isOtherIncarnation(GroupInfo replica) {
+        FaultInfo fault = replica.fault();
+        Members known = replica.members();
+        return fault != null
+                && fault.code().equals(Fault.Code.AMNESIA.name())
+                && (isVoter(replica.node())
+                        || (known != null && known.index() >= members().index()));
     }
 
     /** Returns whether a replica, in a later report, is the one that the leader replicates to. */
@@ -108,7 +124,9 @@ public record GroupView(GroupDetail detail) {
                                 each ->
                                         each.to().equals(replica.node())
                                                 && each.transferredBytes() > 0);
-        return replica.leader() != null && (installing || !lacksData(replica));
+        return replica.leader() != null
+                && !isOtherIncarnation(replica)
+                && (installing || !lacksData(replica));
     }
 
     public static String role(Members members, String node) {
