@@ -12,7 +12,7 @@
 
     <artifactId>project-checks</artifactId>
     <name>Lockstep project checks</name>
-    <description>Checks the package structure of every module, and the manual.</description>
+    <description>Checks the package structure of every module, the manual, and the runbooks.</description>
 
     <properties>
         <maven.deploy.skip>true</maven.deploy.skip>
@@ -33,6 +33,16 @@
             <groupId>dev.lockstep</groupId>
             <artifactId>raft-harness</artifactId>
             <version>${project.version}</version>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-testkit</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-admin</artifactId>
             <scope>test</scope>
         </dependency>
         <dependency>

@@ -1,0 +1,131 @@
+package dev.lockstep.checks.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
+
+import dev.lockstep.raft.testkit.cluster.SimulatedMachines;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+
+/** Runs a scenario in each set-up, from a healthy cluster with data to a healthy cluster. */
+final class Matrix {
+    private static final boolean ALL =
+            Boolean.getBoolean("lockstep.ci")
+                    || Boolean.getBoolean("lockstep.long")
+                    || System.getProperty("lockstep.lifecycle.seeds") != null
+                    || System.getProperty("lockstep.lifecycle.only") != null;
+    private static final int SEEDS =
+            Integer.getInteger(
+                    "lockstep.lifecycle.seeds", Boolean.getBoolean("lockstep.long") ? 3 : 1);
+
+    /** A cell mostly waits: for RocksDB's syncs or, on real hosts, for elections and backups. */
+    private static final int PARALLEL_CELLS = 3;
+
+    private Matrix() {}
+
+    interface Scenario {
+        void run(Site site) throws IOException;
+    }
+
+    interface RealScenario {
+        void run(Site site, RealMachines machines) throws IOException;
+    }
+
+    private interface Body {
+        void run(Path root) throws IOException;
+    }
+
+    private record Cell(String name, Body body) {}
+
+    /** Runs in virtual time. A plain build runs only the given set-up. */
+    static List<DynamicTest> simulated(SetUp sample, Scenario scenario) {
+        List<Cell> cells = new ArrayList<>();
+        for (SetUp setUp : ALL ? setUps() : List.of(sample)) {
+            for (int seed = 1; seed <= SEEDS; seed++) {
+                cells.add(simulatedCell(setUp, seed, scenario));
+            }
+        }
+        return start(cells);
+    }
+
+    /** Runs on real directories and sockets. Tag such a scenario {@code slow}. */
+    static List<DynamicTest> real(RealScenario scenario) {
+        return start(setUps().stream().map(setUp -> realCell(setUp, scenario)).toList());
+    }
+
+    private static List<SetUp> setUps() {
+        String only = System.getProperty("lockstep.lifecycle.only", "");
+        List<SetUp> selected =
+                Stream.of(SetUp.values()).filter(setUp -> setUp.name().startsWith(only)).toList();
+        assertThat(selected).as("set-ups that start with '%s'", only).isNotEmpty();
+        return selected;
+    }
+
+    private static Cell simulatedCell(SetUp setUp, long seed, Scenario scenario) {
+        return new Cell(
+                setUp + ", seed " + seed,
+                root -> {
+                    try (Machines machines = new SimulatedMachines(seed)) {
+                        run(setUp, machines, root, scenario);
+                    }
+                });
+    }
+
+    private static Cell realCell(SetUp setUp, RealScenario scenario) {
+        return new Cell(
+                setUp.toString(),
+                root -> {
+                    try (RealMachines machines = new RealMachines(root)) {
+                        run(setUp, machines, root, site -> scenario.run(site, machines));
+                    }
+                });
+    }
+
+    private static void run(SetUp setUp, Machines machines, Path root, Scenario scenario)
+            throws IOException {
+        try (Site site = new Site(setUp, machines, root.resolve("stores"))) {
+            site.bootstrap();
+            scenario.run(site);
+            site.checkHealthy();
+        }
+    }
+
+    private static List<DynamicTest> start(List<Cell> cells) {
+        ExecutorService threads = Executors.newFixedThreadPool(PARALLEL_CELLS);
+        List<DynamicTest> tests = new ArrayList<>();
+        for (Cell cell : cells) {
+            Future<Void> result = threads.submit(() -> runInDirectory(cell.body()));
+            tests.add(dynamicTest(cell.name(), () -> await(cell.name(), result)));
+        }
+        threads.shutdown();
+        return tests;
+    }
+
+    private static Void runInDirectory(Body body) throws IOException {
+        Path root = Files.createTempDirectory("lockstep-lifecycle-");
+        try {
+            body.run(root);
+            return null;
+        } finally {
+            Node.delete(root);
+        }
+    }
+
+    /** Maven reports a dynamic test by its number, so a failure repeats the name. */
+    private static void await(String name, Future<?> result) throws InterruptedException {
+        try {
+            result.get();
+        } catch (ExecutionException e) {
+            throw new AssertionError("failed in " + name, e.getCause());
+        }
+    }
+}

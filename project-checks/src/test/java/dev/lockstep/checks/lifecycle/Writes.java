@@ -1,0 +1,75 @@
+package dev.lockstep.checks.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.checks.lifecycle.Application.Counts;
+import dev.lockstep.checks.lifecycle.Application.Write;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.node.RaftGroup;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+/** Remembers the outcome of every write. Each has its own key, which starts with its group. */
+final class Writes {
+    private final Map<String, CompletableFuture<Outcome>> byKey = new LinkedHashMap<>();
+
+    enum Outcome {
+        ACKNOWLEDGED,
+        NOT_DONE,
+        UNKNOWN
+    }
+
+    CompletableFuture<Outcome> send(RaftGroup replica) {
+        String key = replica.id().name() + "/" + byKey.size();
+        CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+        byKey.put(key, outcome);
+        CompletableFuture<?> unused =
+                replica.typed(Application.CODECS)
+                        .propose(new Write(key))
+                        .whenComplete((result, failure) -> outcome.complete(outcomeOf(failure)));
+        return outcome;
+    }
+
+    private static Outcome outcomeOf(Throwable failure) {
+        if (failure == null) {
+            return Outcome.ACKNOWLEDGED;
+        }
+        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        return cause instanceof NotDone ? Outcome.NOT_DONE : Outcome.UNKNOWN;
+    }
+
+    boolean haveEnded() {
+        return byKey.values().stream().allMatch(CompletableFuture::isDone);
+    }
+
+    /** Returns the keys of the writes that ended without an acknowledgement. */
+    List<String> failed() {
+        return byKey.keySet().stream()
+                .filter(key -> byKey.get(key).getNow(Outcome.ACKNOWLEDGED) != Outcome.ACKNOWLEDGED)
+                .toList();
+    }
+
+    /** Checks a replica's state, which was read after all writes had ended. */
+    void check(String group, String node, Counts state) {
+        Map<String, Long> expected = new TreeMap<>();
+        byKey.forEach(
+                (key, future) -> {
+                    Outcome outcome = future.join();
+                    boolean applied =
+                            outcome == Outcome.ACKNOWLEDGED
+                                    || (outcome == Outcome.UNKNOWN
+                                            && state.byKey().containsKey(key));
+                    if (applied && key.startsWith(group + "/")) {
+                        expected.put(key, 1L);
+                    }
+                });
+        assertThat(state.byKey())
+                .as("group %s on %s", group, node)
+                .isNotEmpty()
+                .isEqualTo(expected);
+    }
+}
