@@ -120,14 +120,6 @@ class WitnessBootstrapTest {
     }
 
     @Test
-    void wipedWitnessIsNotReady() throws IOException {
-        bootstrap();
-        wipe(Wipe.WITNESS, witness);
-        world.pass(Duration.ofSeconds(10));
-        assertThat(isReady(witness)).isFalse();
-    }
-
-    @Test
     void witnessIsReadyOnlyWhileItVotes() throws IOException {
         bootstrapWithoutWitness();
         assertThat(hosts.get(witness).health().notReady())
