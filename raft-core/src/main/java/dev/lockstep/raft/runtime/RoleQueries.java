@@ -19,6 +19,9 @@ import java.util.function.Supplier;
  * this node as a voter. The replies go to the replica's {@link Participation}. Thread-safe.
  */
 final class RoleQueries implements RaftListener {
+    /** In election timeouts. A leader before 0.6 never tells a role. */
+    private static final int LONGEST_WAIT = 8;
+
     private final HostIdentity self;
     private final Map<Long, GroupHandle> open;
     private final Supplier<CoreLoop> firstLoop;
@@ -51,20 +54,22 @@ final class RoleQueries implements RaftListener {
             loop.post(
                     () -> {
                         if (asking.add(group)) {
-                            ask(loop, group);
+                            ask(loop, group, 1);
                         }
                     });
         }
     }
 
-    private void ask(CoreLoop loop, GroupHandle group) {
+    private void ask(CoreLoop loop, GroupHandle group, int timeouts) {
         if (!needsReply(group)) {
             asking.remove(group);
             return;
         }
         GroupNames names = new GroupNames(loop, self, open);
         loop.peers().connected().forEach(peer -> names.ask(peer, group.group().key()));
-        loop.after(group.options().electionTimeout().toNanos(), () -> ask(loop, group));
+        loop.after(
+                timeouts * group.options().electionTimeout().toNanos(),
+                () -> ask(loop, group, Math.min(2 * timeouts, LONGEST_WAIT)));
     }
 
     private boolean needsReply(GroupHandle group) {

@@ -110,7 +110,14 @@ public final class AdminCoordinator {
         waiters.add(
                 node,
                 requests().changes.completedIndex(),
-                new VoterCheck(loop, replica, view, queries(), this::hasLostLeader, recheck),
+                new VoterCheck(
+                        loop,
+                        replica,
+                        view,
+                        removal.status(),
+                        queries(),
+                        this::hasLostLeader,
+                        recheck),
                 view.configuration(),
                 waiter);
     }

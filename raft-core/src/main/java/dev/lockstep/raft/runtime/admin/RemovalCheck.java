@@ -91,6 +91,10 @@ final class RemovalCheck {
         }
     }
 
+    RemovalStatus status() {
+        return status;
+    }
+
     void stop() {
         lacksLeader = false;
         update();

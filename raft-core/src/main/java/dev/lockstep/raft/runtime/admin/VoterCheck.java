@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.monitor.RemovalStatus;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,7 @@ final class VoterCheck implements Predicate<ReplicaId> {
     private final CoreScheduler loop;
     private final AdminOwner replica;
     private final GroupView view;
+    private final RemovalStatus removal;
     private final PeerQueries queries;
     private final BooleanSupplier hasLostLeader;
     private final Runnable recheck;
@@ -38,12 +40,14 @@ final class VoterCheck implements Predicate<ReplicaId> {
             CoreScheduler loop,
             AdminOwner replica,
             GroupView view,
+            RemovalStatus removal,
             PeerQueries queries,
             BooleanSupplier hasLostLeader,
             Runnable recheck) {
         this.loop = loop;
         this.replica = replica;
         this.view = view;
+        this.removal = removal;
         this.queries = queries;
         this.hasLostLeader = hasLostLeader;
         this.recheck = recheck;
@@ -54,16 +58,19 @@ final class VoterCheck implements Predicate<ReplicaId> {
     public boolean test(ReplicaId voter) {
         long now = loop.clock().nanoTime();
         startNanos = Math.min(startNanos, now);
-        if (voter.node().equals(replica.self().node())) {
+        NodeId self = replica.self().node();
+        if (voter.node().equals(self)) {
             running = replica.self();
         }
         boolean isLate =
                 now - startNanos >= GRACE_TIMEOUTS * replica.options().electionTimeout().toNanos();
-        boolean isCurrent = view.commitIndex() >= readIndex;
+        // A removed replica gets no more entries, and so may never reach a read index.
+        boolean isCurrent = view.commitIndex() >= readIndex || removal.isConfirmed();
+        boolean hasLeft = removal.formerMembers(view, self).contains(self);
+        boolean isCutOff = hasLeft || (readIndex == UNKNOWN && hasLostLeader.getAsBoolean());
         boolean confirmed =
                 voter.equals(running)
-                        ? isCurrent
-                                || (isLate && readIndex == UNKNOWN && hasLostLeader.getAsBoolean())
+                        ? isCurrent || (isLate && isCutOff)
                         : isCurrent && isLate && isDown(voter.node());
         if (!confirmed && !isPolling) {
             isPolling = true;

@@ -25,6 +25,8 @@ public final class Participation {
     /** The role of a node, in any incarnation, in the leader's configuration. */
     public enum NodeRole {
         VOTER,
+        /** It is joining an even number of voters, as one that replaces a lost voter does. */
+        COMPLETING,
         LEARNER,
         NONE
     }
@@ -69,7 +71,9 @@ public final class Participation {
     /** A lost voter is a learner while it is replaced, so only its removal makes it new. */
     public synchronized void leaderReported(NodeRole role) {
         if (origin == Origin.UNKNOWN) {
-            origin = role == NodeRole.VOTER ? Origin.LOST : Origin.NEW;
+            // A host that restarts during a replacement has forgotten that it was a voter.
+            boolean mayReplace = role == NodeRole.COMPLETING && !addedToServingHost;
+            origin = role == NodeRole.VOTER || mayReplace ? Origin.LOST : Origin.NEW;
         } else if (origin == Origin.LOST && role == NodeRole.NONE) {
             origin = Origin.NEW;
         }

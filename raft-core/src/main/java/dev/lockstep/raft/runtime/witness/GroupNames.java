@@ -101,6 +101,10 @@ public final class GroupNames {
         boolean votes =
                 members.replicas().stream()
                         .anyMatch(each -> each.node().equals(node) && members.isVoter(each));
-        return votes ? NodeRole.VOTER : NodeRole.LEARNER;
+        if (votes) {
+            return NodeRole.VOTER;
+        }
+        boolean joins = members.joining().stream().anyMatch(each -> each.node().equals(node));
+        return joins && members.voters().size() % 2 == 0 ? NodeRole.COMPLETING : NodeRole.LEARNER;
     }
 }

@@ -187,6 +187,19 @@ class MovedReplicaTest {
         assertThat(cluster.join(on("n1").awaitVoter(NodeId.of("n1"))).index()).isZero();
     }
 
+    @Test
+    void removedReplicaStillReportsAVoter() {
+        bootstrap(Kind.IN_MEMORY);
+        add("n4", "n1");
+        remove("n3", "n1");
+        cluster.pass(LONG);
+        cluster.stop("n3");
+        cluster.join(restart("n3").awaitVoter(NodeId.of("n4")));
+        cluster.stop("n2");
+        assertThat(cluster.join(on("n3").awaitVoter(NodeId.of("n2"))))
+                .isEqualTo(on("n1").members());
+    }
+
     // ---- removal ----
 
     @ParameterizedTest

@@ -135,6 +135,28 @@ class MovingReplicaReadinessTest {
     }
 
     @Test
+    void lostReplicaStillCountsAfterARestartDuringItsReplacement() throws IOException {
+        for (int i = 0; i < 2000; i++) {
+            var unused = g(1).propose(Payload.of(1));
+        }
+        world.pass(Duration.ofSeconds(1));
+        g(3).close();
+        world.join(hosts.get(3).removeThoughMember("g"));
+        open(3, "g", nodes(1, 2));
+        await(() -> !isReady(3));
+        world.network().setBandwidth(20_000);
+        var unused = g(1).changeMembers(MembershipChange.builder().replace("n3").build());
+        await(() -> !g(1).members().membership().joining().isEmpty());
+        world.kill(id(3), hosts.remove(3));
+        world.pass(Duration.ofSeconds(2));
+        start(3);
+        open(3, "stays", STAYS);
+        open(3, "g", nodes(1, 2));
+        await(() -> isReady(3));
+        assertThat(g(3).hasBeenReady()).isTrue();
+    }
+
+    @Test
     void resetReplicaCountsUntilItHasCaughtUp() {
         join(4, "g");
         world.join(g(1).awaitVoter(id(4)));
