@@ -38,7 +38,7 @@ final class Remedies {
     private static String of(Fault.Code code) {
         return switch (code) {
             case AMNESIA ->
-                    "Check for a wrong path or an unmounted volume. If the original directory is gone, run 'lockstep members replace'; if a majority is gone, 'lockstep storage recover'.";
+                    "Check for a wrong path or an unmounted volume. If the original directory is gone, run 'lockstep members replace'; if a majority is gone, 'lockstep storage recover-group'.";
             case LOG_REVERTED ->
                     "Start the node from its latest directory. If that is gone, start it from an empty one and run 'lockstep members replace'.";
             case FOUNDING_MISMATCH ->

@@ -120,7 +120,7 @@ public final class MembershipNotifier {
                         + "exists, restart with it. Otherwise replace the node through a "
                         + "membership change, which needs a majority of the other members; it "
                         + "becomes a voter again once it has caught up. If a majority is lost, use "
-                        + "'lockstep storage recover' on a surviving directory. If bootstrap never "
+                        + "'lockstep storage recover-group' on a surviving directory. If bootstrap never "
                         + "completed, empty the directories of all initial voters and start "
                         + "again.");
     }

@@ -22,7 +22,7 @@ public final class MemberChecks {
     private static final String REPLACE_NODE =
             "Start that node if it is down; otherwise run 'lockstep doctor' on it, and check the network. If it is gone for good, run 'lockstep members replace' or 'lockstep members remove'.";
     private static final String KEEP_NODE =
-            "Start that node if it is down; otherwise run 'lockstep doctor' on it, and check the network. Keep its data directory: it may hold the only copy of the latest writes. If that is destroyed and no node has a leader, see 'lockstep storage recover'.";
+            "Start that node if it is down; otherwise run 'lockstep doctor' on it, and check the network. Keep its data directory: it may hold the only copy of the latest writes. If that is destroyed and no node has a leader, see 'lockstep storage recover-group'.";
 
     private MemberChecks() {}
 

@@ -32,6 +32,9 @@ final class DiscardCommand {
                             ? "Done. The host's data in %s is unchanged."
                             : "Done. A HOST THAT STARTS FROM %s NOW HAS NO DATA.",
                     path);
+            if (source != null && Files.exists(source.resolve(NewDirectory.IDENTITY))) {
+                terminal.print("The source %s is intact, and a host can start from it.", source);
+            }
         } else if (Files.isDirectory(path)
                 && StorageInspection.hasUnfinishedMove(OverlayDisk.of(path))) {
             // A move to the present place deletes the snapshots everywhere else.
