@@ -54,6 +54,7 @@ final class RemovalCheck {
     private int round;
 
     private boolean lacksLeader;
+    private boolean stopped;
 
     RemovalCheck(
             CoreScheduler loop,
@@ -95,8 +96,9 @@ final class RemovalCheck {
         return status;
     }
 
+    /** Stops for good. A replica that closes reports the loss of its leader only afterwards. */
     void stop() {
-        lacksLeader = false;
+        stopped = true;
         update();
     }
 
@@ -112,7 +114,8 @@ final class RemovalCheck {
     }
 
     private void update() {
-        boolean asks = lacksLeader && noticed == null && (status.wasMember() || openedWithEntries);
+        boolean mayHaveLeft = noticed == null && (status.wasMember() || openedWithEntries);
+        boolean asks = !stopped && lacksLeader && mayHaveLeft;
         if (asks && timer == null) {
             askAfter(FIRST_WAIT);
         } else if (!asks && timer != null) {
