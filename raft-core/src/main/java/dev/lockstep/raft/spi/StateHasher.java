@@ -1,5 +1,6 @@
 package dev.lockstep.raft.spi;
 
+import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
@@ -23,4 +24,23 @@ public interface StateHasher {
      *     has closed, its thread is interrupted and its result is ignored
      */
     LongSupplier capture();
+
+    /**
+     * A captured state that can also be hashed in parts, so that replicas with different schemes
+     * can be compared in the parts that both have. {@link #capture} may return one.
+     *
+     * @since 0.6
+     */
+    interface InParts extends LongSupplier {
+        /** The most parts that a state may have. */
+        int MAX_PARTS = 1024;
+
+        /**
+         * Computes the hash of each part, by a key that identifies the part in every release. Two
+         * releases that have applied the same commands correctly must agree on each key that both
+         * return. It is called after {@link #getAsLong}, under the same rules, but only when a
+         * replica opens or the replicas' schemes differ.
+         */
+        Map<Long, Long> parts();
+    }
 }
