@@ -26,6 +26,10 @@
             <artifactId>raft-core</artifactId>
         </dependency>
         <dependency>
+            <groupId>org.slf4j</groupId>
+            <artifactId>slf4j-api</artifactId>
+        </dependency>
+        <dependency>
             <groupId>org.rocksdb</groupId>
             <artifactId>rocksdbjni</artifactId>
             <version>11.8.1</version>
@@ -63,6 +67,7 @@
                                     <includes>
                                         <include>dev.lockstep:raft-core</include>
                                         <include>org.rocksdb:rocksdbjni</include>
+                                        <include>org.slf4j:slf4j-api</include>
                                         <include>org.jspecify:jspecify:*:jar:provided</include>
                                         <include>*:*:*:*:test</include>
                                     </includes>

@@ -4,8 +4,9 @@ import java.util.List;
 
 /**
  * A codec or state machine that can describe the types that it stores. The testkit's {@code
- * UpgradeCheck} records the description, and so finds changes that its samples do not show. A host
- * never calls these methods.
+ * UpgradeCheck} records the description, and so finds changes that its samples do not show. A
+ * {@code RocksStateMachine} stores the descriptions of its tables' codecs, to decide which rows to
+ * check.
  */
 public interface DescribedFormat {
     /** Returns a description, which {@link #formatChangesSince} accepts in every later release. */

@@ -71,6 +71,18 @@ public interface DurableStateMachine extends StateMachine {
     }
 
     /**
+     * Checks that this release can read what the store holds, so that a faulty deploy or rollback
+     * stops at its first host. Called after {@link #open}, and between a {@link #restore} and its
+     * commit, before the data is used. It must not change the state. If the replica closes, a long
+     * check is interrupted. The default checks nothing.
+     *
+     * @throws IOException if the data cannot be read. This or any other exception halts the replica
+     *     until it is opened again
+     * @since 0.6
+     */
+    default void checkData() throws IOException {}
+
+    /**
      * Commits all changes since the previous commit, including a restored state, together with the
      * given notes. A crash must preserve all of this or none of it.
      *
@@ -115,10 +127,11 @@ public interface DurableStateMachine extends StateMachine {
     /**
      * {@inheritDoc}
      *
-     * <p>A {@link #commit} that removes all previous notes always follows, unless this method
-     * throws, the replica closes or the process exits. A crash before that commit must leave the
-     * store either unchanged or empty. If the state is too large for one transaction, load it into
-     * a staging area and switch over in the commit, or durably clear the store first.
+     * <p>A {@link #commit} that removes all previous notes always follows, unless this method or
+     * {@link #checkData} throws, the replica closes or the process exits. A crash before that
+     * commit must leave the store either unchanged or empty. If the state is too large for one
+     * transaction, load it into a staging area and switch over in the commit, or durably clear the
+     * store first.
      */
     @Override
     void restore(DataInputStream in) throws IOException;

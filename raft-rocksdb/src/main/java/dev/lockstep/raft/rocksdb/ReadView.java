@@ -19,12 +19,17 @@ import org.jspecify.annotations.Nullable;
  * UncheckedIOException}.
  */
 public sealed class ReadView permits Transaction {
+    private final DeclaredTables tables;
     private final RowSource stored;
     private final NavigableMap<byte[], Optional<byte[]>> changes;
     private @Nullable Thread owner = Thread.currentThread();
     private @Nullable UncheckedIOException failure;
 
-    ReadView(RowSource stored, NavigableMap<byte[], Optional<byte[]>> changes) {
+    ReadView(
+            DeclaredTables tables,
+            RowSource stored,
+            NavigableMap<byte[], Optional<byte[]>> changes) {
+        this.tables = tables;
         this.stored = stored;
         this.changes = changes;
     }
@@ -36,7 +41,7 @@ public sealed class ReadView permits Transaction {
 
     /** Returns the value of a key, or {@code null} if there is none. */
     public final <K, V> @Nullable V get(Table<K, V> table, K key) {
-        byte[] value = lookUp(table.encodeKey(key));
+        byte[] value = lookUp(table, table.encodeKey(key));
         return value == null ? null : table.decodeValue(value);
     }
 
@@ -75,6 +80,7 @@ public sealed class ReadView permits Transaction {
 
     private <K, V> Stream<Row<K, V>> stream(Table<K, V> table, KeyRange range, boolean descending) {
         checkValid();
+        tables.onUse(table);
         Scan scan = new Scan(stored, changes, range, descending);
         return StreamSupport.stream(
                 new Spliterators.AbstractSpliterator<Row<K, V>>(
@@ -106,8 +112,9 @@ public sealed class ReadView permits Transaction {
         }
     }
 
-    final byte @Nullable [] lookUp(byte[] key) {
+    final byte @Nullable [] lookUp(Table<?, ?> table, byte[] key) {
         checkValid();
+        tables.onUse(table);
         Optional<byte[]> changed = changes.isEmpty() ? null : changes.get(key);
         try {
             return changed == null ? stored.get(key) : changed.orElse(null);

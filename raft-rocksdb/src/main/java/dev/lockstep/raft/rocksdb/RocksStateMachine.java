@@ -5,10 +5,14 @@ import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.TypedStateMachine;
 import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.ComparableState;
+import dev.lockstep.raft.spi.DescribedFormat;
 import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.FormatChange;
 import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.ScheduledCommand;
+import dev.lockstep.raft.spi.StateMachine;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -32,13 +36,17 @@ import org.rocksdb.RocksDB;
  * @param <R> the type of the results of both
  */
 public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q, R>
-        implements CheckpointStateMachine, Closeable {
+        implements CheckpointStateMachine, ComparableState, DescribedFormat, Closeable {
     /** The codecs of a state machine whose commands, queries and results are raw bytes. */
     public static final Codecs<Payload, Payload, Payload> RAW =
             new Codecs<>(Table.BYTES, Table.BYTES, Table.BYTES);
 
+    private final Codecs<C, Q, R> codecs;
     private final Path checkpoints;
     private final Store store;
+
+    /** Null until first used, because a subclass sets its fields after this constructor. */
+    private volatile @Nullable DeclaredTables tables;
 
     /** Creates a state machine that uses {@link RocksMemory#shared}. */
     protected RocksStateMachine(Codecs<C, Q, R> codecs, Path directory) {
@@ -53,6 +61,7 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
      */
     protected RocksStateMachine(Codecs<C, Q, R> codecs, Path directory, RocksMemory memory) {
         super(codecs);
+        this.codecs = codecs;
         RocksDB.loadLibrary(); // can take a second, which would stall a shared apply thread
         checkpoints = directory.resolve("checkpoints");
         store = new Store(directory, Objects.requireNonNull(memory, "memory"));
@@ -73,6 +82,29 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
     }
 
     /**
+     * Returns the tables whose rows are checked when the replica opens, and that tools describe.
+     * Tables with the same name are alternative encodings. Called once, after construction.
+     *
+     * <p>The default finds the accessible fields of type {@link Table} in this object, its
+     * supertypes and their enclosing classes. Override it to add tables that are kept elsewhere, or
+     * to exempt a table from the check.
+     *
+     * @since 0.6
+     */
+    protected List<Table<?, ?>> declaredTables() {
+        return TableFields.of(this);
+    }
+
+    private DeclaredTables tables() {
+        DeclaredTables known = tables;
+        if (known == null) {
+            known = new DeclaredTables(getClass(), declaredTables());
+            tables = known;
+        }
+        return known;
+    }
+
+    /**
      * Applies a committed command. It must be deterministic. An exception halts the replica, so
      * report an invalid command in the result.
      *
@@ -82,7 +114,7 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
 
     @Override
     protected final R apply(C command, Command entry, EventSink events) {
-        Transaction transaction = new Transaction(store.batch(), entry, events);
+        Transaction transaction = new Transaction(tables(), store.batch(), entry, events);
         try {
             return apply(command, transaction);
         } finally {
@@ -113,7 +145,7 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
 
     @Override
     protected final @Nullable PreparedQuery<R> prepareRead(Q query) {
-        return isConcurrent(query) ? store.prepare(view -> read(query, view)) : null;
+        return isConcurrent(query) ? store.prepare(tables(), view -> read(query, view)) : null;
     }
 
     /**
@@ -137,7 +169,7 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
 
     private ReadView view() {
         Batch batch = store.batch();
-        return new ReadView(batch, batch.changes());
+        return new ReadView(tables(), batch, batch.changes());
     }
 
     /**
@@ -166,6 +198,33 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
     @Override
     public final boolean hasExistingData() {
         return store.batch().hash() != 0; // the hash of no rows
+    }
+
+    /**
+     * Describes the codecs of commands, results and {@linkplain #declaredTables tables}.
+     *
+     * @since 0.6
+     */
+    @Override
+    public String formatDescription() {
+        return StoreFormat.describe(codecs, tables());
+    }
+
+    @Override
+    public List<FormatChange> formatChangesSince(String description) {
+        return StoreFormat.changesSince(description, codecs, tables());
+    }
+
+    /**
+     * Names the first row that differs, as {@code TABLE[KEY]}. Both stores must be open.
+     *
+     * @since 0.6
+     */
+    @Override
+    public ComparableState.@Nullable Difference firstStateDifference(StateMachine other) {
+        return other instanceof RocksStateMachine<?, ?, ?> theirs
+                ? RowDifference.first(tables(), store.batch(), theirs.store.batch())
+                : null;
     }
 
     @Override

@@ -134,7 +134,7 @@ final class Store {
     }
 
     /** Binds a query to the current state, including uncommitted changes. */
-    synchronized <R> PreparedQuery<R> prepare(Function<ReadView, R> query) {
+    synchronized <R> PreparedQuery<R> prepare(DeclaredTables tables, Function<ReadView, R> query) {
         Database database = batch().database();
         var changes = new TreeMap<>(batch().changes());
         Database.Version version = database.pin();
@@ -147,7 +147,7 @@ final class Store {
                 if (released) {
                     throw new IllegalStateException("the query is closed");
                 }
-                ReadView view = new ReadView(version, changes);
+                ReadView view = new ReadView(tables, version, changes);
                 try {
                     return query.apply(view);
                 } finally {

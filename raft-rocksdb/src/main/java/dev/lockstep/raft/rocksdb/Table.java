@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -30,12 +31,14 @@ public final class Table<K, V> {
     /** The whole store as it is in RocksDB, including the rows of all named tables. */
     public static final Table<Payload, Payload> RAW = new Table<>("", BYTES, BYTES);
 
+    private final String name;
     private final byte[] prefix;
     private final Codec<K> keys;
     private final Codec<V> values;
 
-    private Table(String prefix, Codec<K> keys, Codec<V> values) {
-        this.prefix = prefix.getBytes(StandardCharsets.UTF_8);
+    private Table(String name, Codec<K> keys, Codec<V> values) {
+        this.name = name;
+        this.prefix = (name.isEmpty() ? "" : name + "/").getBytes(StandardCharsets.UTF_8);
         this.keys = Objects.requireNonNull(keys, "keys");
         this.values = Objects.requireNonNull(values, "values");
     }
@@ -50,7 +53,28 @@ public final class Table<K, V> {
             throw new IllegalArgumentException(
                     "a table name must not be empty or contain a slash: '" + name + "'");
         }
-        return new Table<>(name + "/", keys, values);
+        return new Table<>(name, keys, values);
+    }
+
+    String name() {
+        return name;
+    }
+
+    boolean isRaw() {
+        return name.isEmpty();
+    }
+
+    Codec<K> keys() {
+        return keys;
+    }
+
+    Codec<V> values() {
+        return values;
+    }
+
+    boolean holds(byte[] key) {
+        return key.length >= prefix.length
+                && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
     }
 
     byte[] encodeKey(K key) {
@@ -65,13 +89,16 @@ public final class Table<K, V> {
         return values.encode(Objects.requireNonNull(value, "value")).toByteArray();
     }
 
+    K decodeKey(byte[] key) {
+        return keys.decode(Payload.wrap(key).from(prefix.length));
+    }
+
     V decodeValue(byte[] value) {
         return values.decode(Payload.wrap(value));
     }
 
     Row<K, V> decode(Row<byte[], byte[]> row) {
-        return new Row<>(
-                keys.decode(Payload.wrap(row.key()).from(prefix.length)), decodeValue(row.value()));
+        return new Row<>(decodeKey(row.key()), decodeValue(row.value()));
     }
 
     KeyRange range(@Nullable K from, @Nullable K to) {

@@ -14,8 +14,8 @@ public final class Transaction extends ReadView {
     private final Command entry;
     private final EventSink events;
 
-    Transaction(Batch batch, Command entry, EventSink events) {
-        super(batch, batch.changes());
+    Transaction(DeclaredTables tables, Batch batch, Command entry, EventSink events) {
+        super(tables, batch, batch.changes());
         this.batch = batch;
         this.entry = entry;
         this.events = events;
@@ -39,7 +39,7 @@ public final class Transaction extends ReadView {
     /** Inserts or replaces a row. */
     public <K, V> void put(Table<K, V> table, K key, V value) {
         byte[] encoded = table.encodeKey(key);
-        batch.replace(encoded, lookUp(encoded), table.encodeValue(value));
+        batch.replace(encoded, lookUp(table, encoded), table.encodeValue(value));
     }
 
     /** Deletes a row of {@link Table#RAW}, and returns whether it existed. */
@@ -50,7 +50,7 @@ public final class Transaction extends ReadView {
     /** Deletes a row, and returns whether it existed. */
     public <K> boolean delete(Table<K, ?> table, K key) {
         byte[] encoded = table.encodeKey(key);
-        byte[] old = lookUp(encoded);
+        byte[] old = lookUp(table, encoded);
         if (old != null) {
             batch.replace(encoded, old, null);
         }

@@ -75,6 +75,11 @@ public abstract class TransparentMachine extends ForwardingMachine
     }
 
     @Override
+    public void checkData() throws IOException {
+        durable().checkData();
+    }
+
+    @Override
     public void commit(List<Note> notes) throws IOException {
         durable().commit(notes);
     }

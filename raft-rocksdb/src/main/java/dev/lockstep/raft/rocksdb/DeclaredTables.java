@@ -1,0 +1,81 @@
+package dev.lockstep.raft.rocksdb;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The named tables of a state machine. Several may share a name. Thread-safe. */
+final class DeclaredTables {
+    private static final Logger LOG = LoggerFactory.getLogger(RocksStateMachine.class);
+
+    /** Bounds the warnings for a program that computes its table names. */
+    private static final int MAX_WARNINGS = 16;
+
+    /** The names that were warned of, shared by all groups that run one class. */
+    private static final ClassValue<Set<String>> WARNED =
+            new ClassValue<>() {
+                @Override
+                protected Set<String> computeValue(Class<?> type) {
+                    return ConcurrentHashMap.newKeySet();
+                }
+            };
+
+    private final Class<?> owner;
+    private final Set<Table<?, ?>> all = new HashSet<>();
+    private final Map<String, List<Table<?, ?>>> byName = new TreeMap<>();
+
+    DeclaredTables(Class<?> owner, List<Table<?, ?>> tables) {
+        this.owner = owner;
+        for (Table<?, ?> table : tables) {
+            if (!table.isRaw() && all.add(table)) {
+                byName.computeIfAbsent(table.name(), unused -> new ArrayList<>()).add(table);
+            }
+        }
+    }
+
+    Set<String> names() {
+        return byName.keySet();
+    }
+
+    List<Table<?, ?>> named(String name) {
+        return byName.getOrDefault(name, List.of());
+    }
+
+    boolean contains(Table<?, ?> table) {
+        return all.contains(table);
+    }
+
+    /** Returns the name of the declared tables that a stored key belongs to, if there are any. */
+    @Nullable String nameOf(byte[] key) {
+        for (Table<?, ?> table : all) {
+            if (table.holds(key)) {
+                return table.name();
+            }
+        }
+        return null;
+    }
+
+    /** Warns once if a table that is in use is not declared. */
+    void onUse(Table<?, ?> table) {
+        if (table.isRaw() || contains(table) || byName.containsKey(table.name())) {
+            return;
+        }
+        Set<String> warned = WARNED.get(owner);
+        if (warned.size() < MAX_WARNINGS && warned.add(table.name())) {
+            LOG.warn(
+                    "{} uses the table '{}' without declaring it, so its rows are not checked when"
+                            + " a replica opens. A release that cannot read them would pass the"
+                            + " deploy, and then halt every replica. Return the table from"
+                            + " declaredTables()",
+                    owner.getName(),
+                    table.name());
+        }
+    }
+}
