@@ -171,6 +171,41 @@ class CloseCancelsTest {
     }
 
     @Test
+    void checkOfDataIsInterrupted() throws Exception {
+        class Endless extends SumMachine implements DurableStateMachine {
+            @Override
+            public void checkData() throws IOException {
+                begun.complete(true);
+                while (!Thread.currentThread().isInterrupted()) {
+                    LockSupport.park();
+                }
+                wasInterrupted.complete(true);
+                throw new IOException("interrupted");
+            }
+
+            @Override
+            public List<Note> open() {
+                return List.of();
+            }
+
+            @Override
+            public void commit(List<Note> notes) {}
+
+            @Override
+            public void sync() {}
+
+            @Override
+            public void clear() {}
+        }
+        RaftHost host = cluster.startAlone("n1");
+        RaftGroup group = host.open("own", ALONE, new Endless());
+        assertThat(get(begun)).isTrue();
+        close(group);
+        assertThat(wasInterrupted).isCompletedWithValue(true);
+        assertThat(group.status().fault()).isNull();
+    }
+
+    @Test
     void hashIsInterrupted() throws Exception {
         class Endless extends SumMachine implements StateHasher {
             @Override

@@ -21,6 +21,9 @@ final class Batch implements RowSource {
 
     private long hash;
 
+    /** Null unless the database has passed its check. */
+    private @Nullable CheckedTables checked;
+
     // A write needs the old value for the hash, and usually follows a read of the same key.
     private byte @Nullable [] lastKey;
     private byte @Nullable [] lastValue;
@@ -62,13 +65,30 @@ final class Batch implements RowSource {
                 : stored.page(range, descending, limit);
     }
 
+    void check(DeclaredTables tables) throws IOException {
+        CheckedTables passed = CheckedTables.check(database, tables);
+        if (changes.isEmpty()) { // the check does not see uncommitted rows
+            checked = passed;
+        }
+    }
+
+    void put(Table<?, ?> table, byte[] key, byte @Nullable [] old, byte[] value) {
+        if (checked != null) {
+            checked.onPut(table, key, value);
+        }
+        replace(key, old, value);
+    }
+
     void replace(byte[] key, byte @Nullable [] old, byte @Nullable [] value) {
         hash += RowHash.of(key, value) - RowHash.of(key, old);
         changes.put(key, Optional.ofNullable(value));
     }
 
     void commit(List<Note> notes) throws IOException {
-        database.write(changes, notes, hash);
+        database.write(changes, notes, hash, checked == null ? null : checked.unsaved());
+        if (checked != null) {
+            checked.unsaved().clear();
+        }
         emptyRanges.shrink(changes.navigableKeySet());
         changes.clear();
         lastKey = null;

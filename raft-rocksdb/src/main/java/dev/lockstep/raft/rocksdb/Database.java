@@ -7,6 +7,8 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,11 +33,16 @@ import org.rocksdb.WriteBatch;
  * handle leaves this class, and every call holds a lock that {@link #close} waits for.
  *
  * <p>The default column family has the application's rows. The family {@code lockstep} has the
- * notes under their 8-byte big-endian keys, and the state's hash under {@code hash}.
+ * notes under their 8-byte big-endian keys, and the state's hash under {@code hash}. It also has
+ * each {@link TableRecord} under {@code table-record/NAME}, and under {@code recorded-hash} the
+ * hash of the rows that those records cover. Lockstep 0.5 writes rows without either, which makes
+ * the two hashes differ. Only the key of a note may have 8 bytes.
  */
 final class Database {
     private static final byte[] METADATA = "lockstep".getBytes(StandardCharsets.UTF_8);
     private static final byte[] HASH = "hash".getBytes(StandardCharsets.UTF_8);
+    private static final byte[] RECORDED_HASH = "recorded-hash".getBytes(StandardCharsets.UTF_8);
+    private static final String TABLE_RECORD = "table-record/";
     private static final int PAGE_BYTES = 256 << 10;
     private static final int ROW_OVERHEAD_BYTES = 32;
 
@@ -107,12 +114,52 @@ final class Database {
                 });
     }
 
-    void write(Map<byte[], Optional<byte[]>> changes, List<Note> notes, long hash)
-            throws IOException {
-        memory.onWrite(call(() -> writeBatch(changes, notes, hash)));
+    Map<String, String> tableRecords() throws IOException {
+        KeyRange range = KeyRange.startingWith(recordKey(""));
+        return call(
+                () -> {
+                    Map<String, String> records = new HashMap<>();
+                    try (RocksIterator cursor = db.newIterator(metadata)) {
+                        for (cursor.seek(range.from());
+                                cursor.isValid() && range.contains(cursor.key());
+                                cursor.next()) {
+                            records.put(
+                                    Payload.wrap(cursor.key()).from(range.from().length).asString(),
+                                    Payload.wrap(cursor.value()).asString());
+                        }
+                        cursor.status();
+                    }
+                    return records;
+                });
     }
 
-    private long writeBatch(Map<byte[], Optional<byte[]>> changes, List<Note> notes, long hash)
+    boolean areTableRecordsCurrent() throws IOException {
+        return call(() -> Arrays.equals(db.get(metadata, HASH), db.get(metadata, RECORDED_HASH)));
+    }
+
+    private static byte[] recordKey(String table) {
+        return (TABLE_RECORD + table).getBytes(StandardCharsets.UTF_8);
+    }
+
+    /**
+     * Writes atomically.
+     *
+     * @param records the table records to change, or null if the records do not cover these rows
+     */
+    void write(
+            Map<byte[], Optional<byte[]>> changes,
+            List<Note> notes,
+            long hash,
+            @Nullable Map<String, Optional<String>> records)
+            throws IOException {
+        memory.onWrite(call(() -> writeBatch(changes, notes, hash, records)));
+    }
+
+    private long writeBatch(
+            Map<byte[], Optional<byte[]>> changes,
+            List<Note> notes,
+            long hash,
+            @Nullable Map<String, Optional<String>> records)
             throws RocksDBException {
         try (WriteBatch batch = new WriteBatch()) {
             for (var change : changes.entrySet()) {
@@ -132,8 +179,24 @@ final class Database {
                 }
             }
             batch.put(metadata, HASH, Payload.of(hash).toByteArray());
+            if (records != null) {
+                putRecords(batch, records);
+                batch.put(metadata, RECORDED_HASH, Payload.of(hash).toByteArray());
+            }
             db.write(options.writes, batch);
             return batch.getDataSize() + (long) batch.count() * ROW_OVERHEAD_BYTES;
+        }
+    }
+
+    private void putRecords(WriteBatch batch, Map<String, Optional<String>> records)
+            throws RocksDBException {
+        for (var record : records.entrySet()) {
+            byte[] key = recordKey(record.getKey());
+            if (record.getValue().isPresent()) {
+                batch.put(metadata, key, record.getValue().get().getBytes(StandardCharsets.UTF_8));
+            } else {
+                batch.delete(metadata, key);
+            }
         }
     }
 

@@ -53,7 +53,7 @@ final class DatabaseImport {
             for (var row = scan.next(); row != null; row = scan.next()) {
                 hash += RowHash.of(row.key(), row.value());
             }
-            database.write(Map.of(), List.of(), hash);
+            database.write(Map.of(), List.of(), hash, CheckedTables.ofImport());
             database.sync();
         } finally {
             database.close();

@@ -201,6 +201,17 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
     }
 
     /**
+     * Decodes a sample of each {@linkplain #declaredTables declared table}, and every row of a
+     * table whose codecs report an incompatible change as a {@link DescribedFormat}.
+     *
+     * @since 0.6
+     */
+    @Override
+    public void checkData() throws IOException {
+        store.batch().check(tables());
+    }
+
+    /**
      * Describes the codecs of commands, results and {@linkplain #declaredTables tables}.
      *
      * @since 0.6
@@ -240,6 +251,7 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
     @Override
     public final void clear() throws IOException {
         store.stage(null);
+        store.batch().check(tables());
         store.commit(List.of());
     }
 

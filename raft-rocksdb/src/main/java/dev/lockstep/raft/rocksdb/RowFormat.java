@@ -17,6 +17,14 @@ record RowFormat(String keys, String values) {
         return codec instanceof DescribedFormat format ? format.formatDescription() : "";
     }
 
+    /** Returns whether no change is known. A codec that gains or loses its description is one. */
+    boolean isReadBy(Table<?, ?> table) {
+        RowFormat current = of(table);
+        return keys.isEmpty() == current.keys.isEmpty()
+                && values.isEmpty() == current.values.isEmpty()
+                && changesTo(table).isEmpty();
+    }
+
     /** Returns the changes to whichever of the tables has the fewest. There must be a table. */
     List<FormatChange> changesTo(List<Table<?, ?>> tables) {
         return tables.stream()

@@ -39,7 +39,7 @@ public final class Transaction extends ReadView {
     /** Inserts or replaces a row. */
     public <K, V> void put(Table<K, V> table, K key, V value) {
         byte[] encoded = table.encodeKey(key);
-        batch.replace(encoded, lookUp(table, encoded), table.encodeValue(value));
+        batch.put(table, encoded, lookUp(table, encoded), table.encodeValue(value));
     }
 
     /** Deletes a row of {@link Table#RAW}, and returns whether it existed. */

@@ -14,6 +14,9 @@ import java.util.stream.Collectors;
 final class ScriptedMachine extends RocksStateMachine<Payload, Payload, Payload> {
     static final Table<String, String> TEXT = Table.of("text", Table.STRING, Table.STRING);
 
+    /** Set before the first use. */
+    List<Table<?, ?>> tables = List.of(TEXT);
+
     private Consumer<Transaction> script;
 
     ScriptedMachine(Path directory) {
@@ -42,6 +45,11 @@ final class ScriptedMachine extends RocksStateMachine<Payload, Payload, Payload>
 
     String contents() {
         return query(Payload.EMPTY).asString();
+    }
+
+    @Override
+    protected List<Table<?, ?>> declaredTables() {
+        return tables;
     }
 
     @Override

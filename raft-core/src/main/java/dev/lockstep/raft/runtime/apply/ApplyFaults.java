@@ -35,6 +35,19 @@ public final class ApplyFaults {
                         + "). See docs/guides/replay.md, also for rolling out the fix.");
     }
 
+    static Fault dataUnreadable(GroupId group, boolean isRestored, Throwable cause) {
+        return new Fault(
+                Fault.Code.STATE_MACHINE_FAILED,
+                "the state machine of group "
+                        + group
+                        + " cannot read "
+                        + (isRestored ? "the snapshot that it restored: " : "its store: ")
+                        + Throwables.text(cause)
+                        + ". The data is intact, and this replica has stopped before using it."
+                        + " Start this host with a release that reads the data: roll back after a"
+                        + " deploy, or roll forward if a newer release wrote it.");
+    }
+
     static NotDone queryFailed(GroupId group, Throwable cause) {
         NotDone failure =
                 new NotDone(

@@ -2,9 +2,12 @@ package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.InitialStore;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.Note;
@@ -43,6 +46,9 @@ public final class DurableMachineState {
     private InitialStore initialStore = InitialStore.UNKNOWN;
     private @Nullable SnapshotStrategy strategy;
     private LogPosition reached;
+
+    /** Whether this release has been found to read the store. */
+    private boolean checked;
 
     /** The results of all session commands after this index are stored. */
     private long resultsFrom;
@@ -105,6 +111,25 @@ public final class DurableMachineState {
             machine.clear();
             machine.sync();
             obsolete = false;
+        }
+    }
+
+    /**
+     * Has the state machine check the data that it opened or has just restored.
+     *
+     * @return null on success, or the fault that halts the replica
+     */
+    @Nullable Fault checkData(GroupId group, LongCalls calls, boolean isRestored) {
+        if (obsolete || (checked && !isRestored)) {
+            return null;
+        }
+        try {
+            calls.run(machine::checkData);
+            checked = true;
+            return null;
+        } catch (Throwable e) {
+            JvmErrors.rethrowOutOfMemory(e);
+            return ApplyFaults.dataUnreadable(group, isRestored, e);
         }
     }
 

@@ -10,10 +10,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Cancels a replica's restore and hash when it closes, so that the application can close its store.
- * A restore's stream fails at once. A call that still runs after a grace period is interrupted.
- * That comes last because an interrupt closes any {@code FileChannel} that the call is using.
- * Thread-safe.
+ * Cancels a replica's restore, check and hash when it closes, so that the application can close its
+ * store. A restore's stream fails at once. A call that still runs after a grace period is
+ * interrupted. That comes last because an interrupt closes any {@code FileChannel} that the call is
+ * using. Thread-safe.
  */
 public final class LongCalls {
     /** The threads that are in a call. Guarded by {@code this}. */

@@ -84,8 +84,8 @@ final class SnapshotRestorer {
             reader = new SnapshotReader(in, "snapshot " + id + " of group " + group);
             state.restore(new AppliedState().save()); // frees the old sessions before the read
             state.restore(Payload.wrap(reader.section(SnapshotSection.REPLICATED).readAllBytes()));
-            if (isInStore(id)) {
-                return null;
+            if (durable != null && isInStore(id)) {
+                return durable.checkData(group, calls, false);
             }
             if (reader.meta().byReference()) {
                 return missingStore(id);
@@ -100,6 +100,10 @@ final class SnapshotRestorer {
                 reader.finish();
             }
             if (durable != null) {
+                Fault unreadable = durable.checkData(group, calls, true);
+                if (unreadable != null) {
+                    return unreadable; // without a commit, the old store stays
+                }
                 durable.restored(id.position());
             }
             return null;

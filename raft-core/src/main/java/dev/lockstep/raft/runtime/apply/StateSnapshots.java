@@ -168,6 +168,29 @@ public final class StateSnapshots {
         queue.execute(() -> restoreNow(meta, then));
     }
 
+    /** Enqueues the check of a durable store that has no snapshot. A failure stops the applier. */
+    public void checkStore() {
+        queue.execute(
+                () -> {
+                    if (durable != null && applier.isRunning()) {
+                        queue.load().longStepStarted(clock.nanoTime());
+                        Fault fault = durable.checkData(group, applier.longCalls(), false);
+                        if (fault != null) {
+                            stop(fault);
+                        }
+                        queue.load().progressed(clock.nanoTime());
+                    }
+                });
+    }
+
+    private void stop(Fault fault) {
+        if (applier.longCalls().isCancelled()) {
+            applier.stop(); // as after a crash, the next replica starts over
+        } else {
+            applier.stop(fault);
+        }
+    }
+
     private void restoreNow(SnapshotMeta meta, Runnable then) {
         if (!applier.isRunning()) {
             return;
@@ -181,10 +204,8 @@ public final class StateSnapshots {
             if (fault == null) {
                 applier.restored(meta.position().index());
                 then.run();
-            } else if (applier.longCalls().isCancelled()) {
-                applier.stop(); // as after a crash, the next replica restores again
             } else {
-                applier.stop(fault);
+                stop(fault);
             }
         } catch (Throwable e) {
             applier.stopAfterInternalError(e);

@@ -334,6 +334,8 @@ public final class GroupOpener {
                 replica.restore(snapshot);
             } else if (request.requiresSnapshot()) {
                 replica.requireSnapshot();
+            } else if (state != null) {
+                replica.checkStore();
             }
         } catch (Throwable e) {
             JvmErrors.rethrow(e);

@@ -516,6 +516,11 @@ public final class Replica implements GroupTurn.Owner {
                 });
     }
 
+    /** Checks a durable store for which there is no snapshot. Called before any event. */
+    public void checkStore() {
+        snapshots.checkStore();
+    }
+
     /**
      * Leaves a used state machine alone until a peer's snapshot replaces its state. Called before
      * any event.

@@ -141,6 +141,11 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         stored.restore(recovered, then);
     }
 
+    /** Checks a durable store that was opened without a snapshot. */
+    public void checkStore() {
+        applied.checkStore();
+    }
+
     /** Reports the download and the checkpoints of an earlier replica to the core. */
     public void resumeTransfers() {
         stored.resumeTransfers();

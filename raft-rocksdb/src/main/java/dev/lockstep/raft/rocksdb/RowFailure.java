@@ -1,0 +1,44 @@
+package dev.lockstep.raft.rocksdb;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A row that no table of its name decodes.
+ *
+ * @param inKey whether only the key fails
+ */
+record RowFailure(Row<byte[], byte[]> row, boolean inKey, Throwable cause) {
+    /** Returns null if one of the tables decodes the row. */
+    static @Nullable RowFailure of(List<Table<?, ?>> tables, Row<byte[], byte[]> row) {
+        RowFailure failure = null;
+        for (Table<?, ?> table : tables) {
+            boolean inKey = false;
+            try {
+                table.decodeValue(row.value());
+                inKey = true;
+                table.decodeKey(row.key());
+                return null;
+            } catch (OutOfMemoryError e) {
+                throw e;
+            } catch (Throwable e) { // such as Kotlin's NotImplementedError
+                failure = failure == null || inKey ? new RowFailure(row, inKey, e) : failure;
+            }
+        }
+        return failure;
+    }
+
+    /** Returns whether the codec may be one that only encodes. A lookup never decodes a key. */
+    boolean mayBeOneWay() {
+        return inKey || cause instanceof UnsupportedOperationException;
+    }
+
+    String describe(DeclaredTables tables) {
+        return "the "
+                + (inKey ? "key" : "value")
+                + " of the row "
+                + RowText.path(tables, row.key())
+                + " cannot be decoded: "
+                + cause;
+    }
+}

@@ -1,0 +1,94 @@
+package dev.lockstep.raft.rocksdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.ComparableState.Difference;
+import dev.lockstep.raft.spi.FormatChange;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DeclaredTablesTest {
+    static final Table<Long, Long> CONSTANT = Table.of("constant", Table.LONG, Table.LONG);
+
+    final Table<String, String> outer = table("outer");
+    @TempDir Path root;
+
+    interface Schema {
+        Table<String, String> INHERITED = table("inherited");
+    }
+
+    private static Table<String, String> table(String name) {
+        return Table.of(name, Table.STRING, Table.STRING);
+    }
+
+    @Test
+    void findsTheTablesInScope() {
+        var captured = table("captured");
+        class Machine implements Schema {
+            final Table<String, String> own = table("own");
+            final Table<Payload, Payload> raw = Table.RAW;
+
+            @Override
+            public String toString() {
+                return captured.name() + outer.name() + own.name() + raw.name();
+            }
+        }
+        assertThat(TableFields.of(new Machine() {}))
+                .extracting(Table::name)
+                .containsExactlyInAnyOrder("constant", "outer", "inherited", "captured", "own");
+    }
+
+    private ScriptedMachine declaring(String directory, Table<?, ?>... tables) {
+        var machine = new ScriptedMachine(root.resolve(directory));
+        machine.tables = List.of(tables);
+        return machine;
+    }
+
+    private List<String> changes(String description, Table<?, ?>... tables) {
+        return declaring("unused", tables).formatChangesSince(description).stream()
+                .map(FormatChange::message)
+                .toList();
+    }
+
+    @Test
+    void describesTheCodecsOfTables() {
+        var old = new Words("free", "paid").table();
+        var narrower = new Words("free").table();
+        String description = declaring("unused", old).formatDescription();
+
+        assertThat(changes(description, new Words("free", "paid", "gold").table(), outer))
+                .isEmpty();
+        assertThat(changes(description, narrower, old)).isEmpty();
+        assertThat(changes(description, narrower))
+                .containsExactly("the values of table 'plans': paid was removed");
+        assertThat(changes(description, outer))
+                .singleElement()
+                .asString()
+                .contains("'plans' is no longer declared");
+    }
+
+    @Test
+    void namesTheFirstRowThatDiffers() throws IOException {
+        try (var one = declaring("one", CONSTANT);
+                var other = declaring("other", CONSTANT)) {
+            one.open();
+            other.open();
+            one.run(tx -> tx.put(CONSTANT, 7L, 10L));
+            one.commit(List.of());
+            assertThat(one.firstStateDifference(other))
+                    .isEqualTo(new Difference("constant[7]", "10", "no row"));
+            other.run(tx -> tx.put(CONSTANT, 7L, 11L));
+            assertThat(one.firstStateDifference(other))
+                    .isEqualTo(new Difference("constant[7]", "10", "11"));
+            other.run(tx -> tx.put(CONSTANT, 7L, 10L));
+            assertThat(one.firstStateDifference(other)).isNull();
+            other.run(tx -> tx.put(Payload.of("a\n"), Payload.of("é")));
+            assertThat(one.firstStateDifference(other))
+                    .isEqualTo(new Difference("RAW[a\\x0a]", "no row", "\\xc3\\xa9 (2 bytes)"));
+        }
+    }
+}
