@@ -6,8 +6,8 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,6 +21,7 @@ final class JsonState<S> implements StateHasher {
     private final List<Layout> layouts;
     private final long scheme;
     private final StateAudit audit = new StateAudit();
+    private List<Column> columns = List.of();
     private boolean warnedOfFile;
 
     JsonState(JsonFormat<S> format, Supplier<S> state) {
@@ -110,15 +111,34 @@ final class JsonState<S> implements StateHasher {
     }
 
     @Override
-    public LongSupplier capture() {
+    public InParts capture() {
         Capture capture = Capturer.capture(layouts.get(0), state.get(), StateDigest::ofBytes);
-        return () -> {
-            try {
-                audit.check(capture);
-                return StateDigest.of(layouts, capture);
-            } catch (StackOverflowError e) {
-                throw Capturer.tooDeep();
+        return new InParts() {
+            @Override
+            public long getAsLong() {
+                try {
+                    audit.check(capture);
+                    return StateDigest.of(layouts, capture);
+                } catch (StackOverflowError e) {
+                    throw Capturer.tooDeep();
+                }
+            }
+
+            @Override
+            public Map<Long, Long> parts() {
+                try {
+                    return ColumnDigest.of(layouts, columns(), capture);
+                } catch (StackOverflowError e) {
+                    throw Capturer.tooDeep();
+                }
             }
         };
+    }
+
+    private synchronized List<Column> columns() {
+        if (columns.isEmpty()) {
+            columns = Columns.of(layouts.get(0));
+        }
+        return columns;
     }
 }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -25,12 +26,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class StateDigest {
     /** Increase this with any change to the hash of any value. */
-    private static final long VERSION = 1;
+    static final long VERSION = 1;
 
     private static final long NULL = 0x6a09e667f3bcc908L;
 
     /** The slot of a value that cannot change, and so is read directly. */
-    private static final int CONSTANT = -1;
+    static final int CONSTANT = -1;
 
     /** The hash of a value with fewer parts is cheaper to compute again than to remember. */
     private static final int MIN_REMEMBERED_WORK = 64;
@@ -47,7 +48,7 @@ final class StateDigest {
 
     private long work;
 
-    private StateDigest(List<Layout> layouts, Capture capture) {
+    StateDigest(List<Layout> layouts, Capture capture) {
         this.capture = capture;
         this.names = new long[layouts.size()][];
         for (Layout layout : layouts) {
@@ -62,11 +63,12 @@ final class StateDigest {
 
     /** Returns a fingerprint of the stored names and types, and of this class's version. */
     static long scheme(Layout root) {
-        long scheme = combine(VERSION, describe(root, new HashMap<>()));
+        long scheme = combine(VERSION, describe(root, StateDigest::ofScalarType, new HashMap<>()));
         return scheme == 0 ? 1 : scheme;
     }
 
-    private static long describe(Layout layout, Map<Layout, Integer> seen) {
+    /** Returns a fingerprint of a type, given those of its scalars. */
+    static long describe(Layout layout, ToLongFunction<Layout> scalars, Map<Layout, Integer> seen) {
         Integer earlier = seen.putIfAbsent(layout, seen.size());
         if (earlier != null) {
             return earlier;
@@ -74,12 +76,8 @@ final class StateDigest {
         long hash = ofText(layout.kind.name());
         if (layout.shape instanceof KeyedShape keyed) {
             hash = combine(hash, ofText(keyed.declared().storedName));
-        } else if (layout.shape instanceof ScalarShape<?> scalar) {
-            Object[] constants = scalar.type().getEnumConstants();
-            hash +=
-                    constants == null
-                            ? ofText(scalar.type().getSimpleName())
-                            : Stream.of(constants).mapToLong(c -> ofText(scalar.text(c))).sum();
+        } else if (layout.shape instanceof ScalarShape<?>) {
+            hash += scalars.applyAsLong(layout);
         }
         boolean named = layout.names.length > 0;
         Stream<Integer> parts = IntStream.range(0, layout.parts.length).boxed();
@@ -88,17 +86,35 @@ final class StateDigest {
         }
         for (int part : parts.toList()) {
             hash = combine(hash, named ? ofText(layout.names[part]) : 0);
-            hash = combine(hash, describe(layout.parts[part], seen));
+            hash = combine(hash, describe(layout.parts[part], scalars, seen));
         }
         return hash;
     }
 
-    private long at(Layout layout, int slot) {
-        int contents = capture.isConstant(slot) ? CONSTANT : capture.resolve(slot);
-        return of(layout, capture.value(slot), contents);
+    private static long ofScalarType(Layout layout) {
+        ScalarShape<?> scalar = (ScalarShape<?>) layout.shape;
+        Object[] constants = scalar.type().getEnumConstants();
+        return constants == null
+                ? ofText(scalar.type().getSimpleName())
+                : Stream.of(constants).mapToLong(c -> ofText(scalar.text(c))).sum();
     }
 
-    private long of(Layout layout, @Nullable Object value, int slot) {
+    /** Returns the hash of the stored name of a component or subtype. */
+    long name(Layout layout, int part) {
+        return names[layout.id][part];
+    }
+
+    /** Returns the slot that a value's contents follow, or {@link #CONSTANT}. */
+    int contents(int slot) {
+        return capture.isConstant(slot) ? CONSTANT : capture.resolve(slot);
+    }
+
+    private long at(Layout layout, int slot) {
+        return of(layout, capture.value(slot), contents(slot));
+    }
+
+    /** Returns the hash of a value, given the slot of its {@link #contents}. */
+    long of(Layout layout, @Nullable Object value, int slot) {
         work++;
         if (value == null) {
             return NULL;
@@ -122,13 +138,21 @@ final class StateDigest {
                     case SEQUENCE, SET, MAP ->
                             slot == CONSTANT ? ofConstant(layout, value) : ofItems(layout, slot);
                 };
-        if (work - before >= MIN_REMEMBERED_WORK) {
-            if (known.size() == MAX_REMEMBERED) {
-                known.clear();
-            }
+        if (makeSpaceIfLarge(known, work - before)) {
             known.put(value, hash);
         }
         return hash;
+    }
+
+    /** Returns whether a result that took this much work should be added to those remembered. */
+    static boolean makeSpaceIfLarge(Map<?, ?> known, long work) {
+        if (work < MIN_REMEMBERED_WORK) {
+            return false;
+        }
+        if (known.size() == MAX_REMEMBERED) {
+            known.clear();
+        }
+        return true;
     }
 
     private long ofContent(Layout content, Object optional, int slot) {
@@ -185,9 +209,12 @@ final class StateDigest {
     }
 
     private static long withItem(Layout collection, long hash, long item) {
-        boolean unordered =
-                collection.shape instanceof KeyedShape keyed && keyed.declared() != Order.INSERTION;
+        boolean unordered = isUnordered(collection);
         return unordered ? hash + combine(0, item) : combine(hash, item);
+    }
+
+    static boolean isUnordered(Layout collection) {
+        return collection.shape instanceof KeyedShape keyed && keyed.declared() != Order.INSERTION;
     }
 
     /** Hashes the stored text, or for common types the numbers that determine it. */
@@ -223,7 +250,7 @@ final class StateDigest {
         return combine(hash, rest);
     }
 
-    private static long ofText(String text) {
+    static long ofText(String text) {
         long hash = text.length();
         long block = 0;
         for (int i = 0; i < text.length(); i++) {
@@ -237,7 +264,7 @@ final class StateDigest {
     }
 
     /** The first is mixed before they meet, so that small numbers cannot cancel out. */
-    private static long combine(long first, long second) {
+    static long combine(long first, long second) {
         return mix(mix(first + 0x9e3779b97f4a7c15L) + second);
     }
 

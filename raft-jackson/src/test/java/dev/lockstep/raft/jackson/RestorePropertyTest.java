@@ -5,8 +5,10 @@ import static dev.lockstep.raft.jackson.GeneratedLogic.describe;
 import static dev.lockstep.raft.jackson.GeneratedLogic.initialState;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.spi.StateHasher;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,7 +49,13 @@ class RestorePropertyTest {
         Replica<Object> newRestored = new Replica<>(initialState(newType, seed));
         for (int i = 0; i < COMMANDS; i++) {
             long command = random.nextLong();
+            long hashBefore = oldRunning.stateHasher().capture().getAsLong();
             String answer = apply(oldRunning.state(), command, false);
+            if (oldRunning.stateHasher().capture().getAsLong() != hashBefore) {
+                assertThat(StatePartsTest.differing(parts(oldRunning), parts(newRunning)))
+                        .as("parts that show a command which only the old release applied")
+                        .isPositive();
+            }
             assertThat(apply(oldRestored.state(), command, false)).isEqualTo(answer);
             assertThat(apply(newRunning.state(), command, false)).isEqualTo(answer);
             assertThat(apply(newRestored.state(), command, false)).isEqualTo(answer);
@@ -72,10 +80,16 @@ class RestorePropertyTest {
         assertAlike(newRunning, newRestored, true);
     }
 
+    private static Map<Long, Long> parts(Replica<Object> replica) {
+        return ((StateHasher.InParts) replica.stateHasher().capture()).parts();
+    }
+
     private static void assertAlike(Replica<Object> a, Replica<Object> b, boolean withAdded) {
         assertThat(describe(b.state(), withAdded)).isEqualTo(describe(a.state(), withAdded));
         boolean sameRelease = a.state().getClass() == b.state().getClass();
+        assertThat(StatePartsTest.differing(parts(a), parts(b))).isZero();
         if (sameRelease) {
+            assertThat(parts(b)).isEqualTo(parts(a));
             assertThat(b.json()).isEqualTo(a.json());
             assertThat(b.stateHasher().scheme()).isEqualTo(a.stateHasher().scheme());
         }

@@ -119,6 +119,8 @@ class StateHashTest {
     void differentStatesHaveDifferentHashes() {
         assertThat(differentStates().stream().map(state -> holding(state).hash()))
                 .doesNotHaveDuplicates();
+        assertThat(differentStates().stream().map(state -> holding(state).parts()))
+                .doesNotHaveDuplicates();
     }
 
     @Test
@@ -126,7 +128,9 @@ class StateHashTest {
         for (Value state : differentStates()) {
             StateHolder<Value> machine = holding(state);
             long running = machine.hash();
+            Map<Long, Long> parts = machine.parts();
             assertThat(machine.restart().hash()).as("%s", state).isEqualTo(running);
+            assertThat(machine.parts()).as("%s", state).isEqualTo(parts);
         }
     }
 
@@ -136,6 +140,16 @@ class StateHashTest {
         StateHolder<Value> machine = holding(new Items(differentStates()));
         assertThat(machine.stateHasher().scheme() + " " + machine.hash())
                 .isEqualTo("4354496107105090484 -8550838825488496438");
+    }
+
+    /** Releases compare the parts whose keys they share, so a new hash needs a new key. */
+    @Test
+    void partsChangeOnlyWithTheirKeys() {
+        Map<Long, Long> parts = holding(new Items(differentStates())).parts();
+        long keys = parts.keySet().stream().mapToLong(key -> key).sum();
+        long hashes = parts.entrySet().stream().mapToLong(e -> e.getKey() * e.getValue()).sum();
+        assertThat(parts.size() + " " + keys + " " + hashes)
+                .isEqualTo("528 1317389280569974039 -1360660868903768567");
     }
 
     @Test
@@ -180,20 +194,23 @@ class StateHashTest {
         Value shared = new Items(new ArrayList<>(differentStates()));
         StateHolder<Value> machine = holding(new Items(List.of(shared, Color.RED, shared)));
         long running = machine.hash();
+        Map<Long, Long> parts = machine.parts();
         assertThat(machine.restart().hash()).isEqualTo(running);
+        assertThat(machine.parts()).isEqualTo(parts);
     }
 
     /** Without its sharing, this state has 40^8 values. */
     @Test
     void sharedValueIsCapturedAndHashedOnce() {
         StateHolder<Value> machine = holding(Color.RED);
-        List<Long> hashes = new ArrayList<>();
+        List<Object> hashes = new ArrayList<>();
         for (Value value : Color.values()) {
             for (int depth = 0; depth < 8; depth++) {
                 value = new Items(List.copyOf(Collections.nCopies(40, value)));
             }
             machine.setState(value);
             hashes.add(machine.hash());
+            hashes.add(machine.parts());
         }
         assertThat(hashes).doesNotHaveDuplicates();
     }

@@ -3,12 +3,14 @@ package dev.lockstep.raft.jackson;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateHasher;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 
 /** A state machine without logic, which holds exactly the given objects, as if apply made them. */
 class StateHolder<S> extends JsonStateMachine<S, String, String, String> {
@@ -34,6 +36,10 @@ class StateHolder<S> extends JsonStateMachine<S, String, String, String> {
 
     long hash() {
         return stateHasher().capture().getAsLong();
+    }
+
+    Map<Long, Long> parts() {
+        return ((StateHasher.InParts) stateHasher().capture()).parts();
     }
 
     String json() throws IOException {
