@@ -1,9 +1,11 @@
 package dev.lockstep.raft.storage.tools;
 
+import dev.lockstep.raft.applied.AppliedState;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.runtime.backup.BackupManifest;
 import dev.lockstep.raft.runtime.backup.BackupReader;
 import dev.lockstep.raft.runtime.backup.EntryCursor;
+import dev.lockstep.raft.spi.Note;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -55,6 +57,18 @@ final class BackupSource implements ReplaySource {
     @Override
     public NavigableSet<Long> starts() {
         return new TreeSet<>(List.of(backup.base().index()));
+    }
+
+    @Override
+    public long baseIndex() {
+        return backup.base().index();
+    }
+
+    @Override
+    public AppliedState stateOfStore(List<Note> notes) throws IOException {
+        throw new RefusedException(
+                "the store of this durable state machine belongs to a replica, and restoring the"
+                        + " backup would overwrite it. Nothing was changed. Use an empty store.");
     }
 
     @Override

@@ -1,14 +1,23 @@
 package dev.lockstep.raft.storage.tools;
 
+import dev.lockstep.raft.applied.AppliedState;
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
+import dev.lockstep.raft.runtime.apply.StoreNotes;
 import dev.lockstep.raft.runtime.backup.EntryCursor;
 import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.Note;
+import dev.lockstep.raft.spi.SnapshotReader;
+import dev.lockstep.raft.spi.SnapshotSection;
+import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,6 +39,7 @@ final class DirectorySource implements ReplaySource {
     private final Closeable lock;
     private final LogStore store;
     private final GroupId group;
+    private final Path path;
     private final RecoveredReplica replica;
     private final Map<Long, SnapshotId> snapshots = new HashMap<>();
     private final NavigableSet<Long> starts = new TreeSet<>();
@@ -39,6 +49,7 @@ final class DirectorySource implements ReplaySource {
         this.lock = lock;
         this.store = store;
         this.group = group;
+        this.path = path;
         replica = Groups.unaffected(store, group);
         if (replica.id().isWitness()) {
             throw new RefusedException(
@@ -59,18 +70,6 @@ final class DirectorySource implements ReplaySource {
                     starts.add(index);
                 }
             }
-        }
-        if (starts.isEmpty()) {
-            throw new RefusedException(
-                    "the snapshot of group '"
-                            + group
-                            + "' in "
-                            + path
-                            + " holds no state: it refers to the store of a durable state machine,"
-                            + " and the log starts only after index "
-                            + replica.base().index()
-                            + ". Replay an online backup ('lockstep backup'), which includes the"
-                            + " store.");
         }
     }
 
@@ -99,6 +98,11 @@ final class DirectorySource implements ReplaySource {
     }
 
     @Override
+    public long baseIndex() {
+        return replica.base().index();
+    }
+
+    @Override
     public long lastIndex() {
         return replica.lastIndex();
     }
@@ -124,10 +128,82 @@ final class DirectorySource implements ReplaySource {
     }
 
     @Override
-    public @Nullable InputStream openDiverged() throws IOException {
+    public AppliedState stateOfStore(List<Note> stored) throws IOException {
+        try {
+            StoreNotes notes = new StoreNotes(stored);
+            SnapshotMeta snapshot = replica.snapshot();
+            LogPosition begin = snapshot == null ? replica.base() : snapshot.position();
+            LogPosition reached = notes.reached();
+            if (!notes.belongTo(group, replica)) {
+                throw mismatch("it belongs to another replica or group");
+            }
+            if (reached.index() < begin.index()
+                    || replica.termAt(reached.index()) != reached.term()) {
+                throw mismatch(
+                        "it ends at %s, which is not in the log from index %d to %d"
+                                .formatted(reached, begin.index(), replica.lastIndex()));
+            }
+            AppliedState state = sessionsAt(begin);
+            EntryCursor entries = entriesAfter(begin.index());
+            while (state.index() < reached.index()) {
+                Entry entry = Objects.requireNonNull(entries.next());
+                Payload unused = state.apply(entry, command -> storedResult(notes, entry));
+            }
+            return state;
+        } catch (IllegalArgumentException e) {
+            throw mismatch("its notes cannot be used: " + e.getMessage());
+        }
+    }
+
+    private static Payload storedResult(StoreNotes notes, Entry entry) {
+        Payload result =
+                entry.kind() == EntryKind.SESSION_COMMAND ? notes.takeResult(entry) : Payload.EMPTY;
+        if (result == null) {
+            throw new IllegalArgumentException("they lack the result at index " + entry.index());
+        }
+        return result;
+    }
+
+    private AppliedState sessionsAt(LogPosition position) throws IOException {
+        AppliedState state = new AppliedState();
+        if (position.index() == 0) {
+            return state;
+        }
+        for (SnapshotId id : store.snapshots().list(group)) {
+            if (id.position().equals(position)) {
+                try (var in = new BufferedInputStream(store.snapshots().open(group, id))) {
+                    SnapshotReader reader =
+                            new SnapshotReader(in, "snapshot " + id + " in " + path);
+                    state.restore(
+                            Payload.wrap(
+                                    reader.section(SnapshotSection.REPLICATED).readAllBytes()));
+                    return state;
+                }
+            }
+        }
+        throw new RefusedException(
+                path + " has lost its snapshot at " + position + ". Replay another host's data.");
+    }
+
+    private RefusedException mismatch(String what) {
+        return new RefusedException(
+                "the state machine's store does not match group '%s' in %s: %s. Nothing was changed. Copy the directory and the store from the same stopped host%s."
+                        .formatted(
+                                group,
+                                path,
+                                what,
+                                starts.isEmpty() ? "" : ", or use an empty store"));
+    }
+
+    @Override
+    public boolean hasDiverged() throws IOException {
         Fault fault = store.recordedFault(group);
-        boolean isHalted = fault != null && fault.code() == Fault.Code.STATE_DIVERGED;
-        return isHalted ? store.snapshots().openDiverged(group) : null;
+        return fault != null && fault.code() == Fault.Code.STATE_DIVERGED;
+    }
+
+    @Override
+    public @Nullable InputStream openDiverged() throws IOException {
+        return hasDiverged() ? store.snapshots().openDiverged(group) : null;
     }
 
     @Override

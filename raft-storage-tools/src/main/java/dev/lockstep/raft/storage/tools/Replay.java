@@ -71,9 +71,12 @@ public final class Replay<C, Q, R> implements Closeable {
         /**
          * Opens a replay at the latest snapshot, or at index 0 if none holds the state.
          *
+         * <p>A durable state machine has either an empty store, or a copy of the store that belongs
+         * to the directory. A copy is the only start of the replay, and nothing is committed to it.
+         *
          * @param machines creates a state machine in its initial state, now and whenever the replay
-         *     goes back or needs a copy for a comparison. A durable one needs an empty store. The
-         *     replay closes those that are {@link AutoCloseable}
+         *     goes back or needs a copy for a comparison. The replay closes those that are {@link
+         *     AutoCloseable}
          * @throws IOException if the data is in use, corrupt, or lacks the group or its state, or
          *     if the machine cannot restore the snapshot
          */
@@ -85,7 +88,7 @@ public final class Replay<C, Q, R> implements Closeable {
             ReplaySource source = ReplaySource.open(path, group, snapshotDirectory);
             var replica = new ReplayedReplica<>(path.toString(), source, machines, codecs);
             try {
-                replica.load(source.starts().last());
+                replica.open();
                 return new Replay<>(replica, codecs);
             } catch (Throwable e) {
                 try (replica) {
@@ -100,9 +103,12 @@ public final class Replay<C, Q, R> implements Closeable {
         return replica.index();
     }
 
-    /** Returns the earliest reachable index: 0 if the log is complete, or the oldest snapshot's. */
+    /**
+     * Returns the earliest reachable index: that of a copied store, 0 if the log is complete, or
+     * the oldest snapshot's.
+     */
     public long firstIndex() {
-        return replica.source().starts().first();
+        return replica.starts().first();
     }
 
     /** Returns the index of the last stored entry. */
@@ -179,11 +185,16 @@ public final class Replay<C, Q, R> implements Closeable {
      * different classes or hash schemes count as two releases: each restores the other's snapshot
      * if it can, and compares it with its own state. Both need memory for a third state.
      *
+     * <p>If a copied store is ahead of the other replica's log, that replica continues with this
+     * one's entries up to the store's position.
+     *
      * @param other another replica, or the same data with another release of the state machine
      * @return the first difference, or an empty value if there is none
      * @throws IllegalArgumentException if the two have no index in common, and no diverged state
      *     differs from its own log
      * @throws ReplayException if a state machine throws before a difference is found
+     * @throws IOException if a diverged state cannot be compared, because it is in a store that the
+     *     replay was not given
      */
     public Optional<ReplayDifference<C, R>> firstDifference(Replay<?, ?, ?> other)
             throws IOException {

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.storage.tools;
 
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.storage.tools.ReplayDifference.Kind;
 import java.io.IOException;
@@ -28,8 +29,21 @@ final class ReplayComparison<C, R> {
     }
 
     @Nullable ReplayDifference<C, R> find() throws IOException {
-        long from = Math.max(first.source().starts().first(), second.source().starts().first());
+        long from = Math.max(first.starts().first(), second.starts().first());
         long to = Math.min(first.source().lastIndex(), second.source().lastIndex());
+        ReplayedReplica<?, ?> ahead = first.starts().first() == from ? first : second;
+        ReplayedReplica<?, ?> behind = ahead == first ? second : first;
+        if (ahead.startsFromStore()
+                && joinIndex(behind, ahead) <= behind.source().lastIndex()
+                && (from > to || !haveSameLogAt(from))) {
+            return atStore(behind, ahead);
+        }
+        if (from > to && behind.startsFromStore() && behind.source().hasDiverged()) {
+            ReplayDifference<C, R> apart = atDifferentIndexes(behind, ahead);
+            if (apart != null) {
+                return apart;
+            }
+        }
         ReplayDifference<C, R> found = from > to ? null : inLogs(from, to);
         // The log of a leader that halted often ends with entries that were never committed.
         if (found == null || found.kind() == Kind.ENTRY) {
@@ -48,7 +62,115 @@ final class ReplayComparison<C, R> {
                             + from
                             + ". Use data from about the same time.");
         }
+        if (found == null && StateDifference.isSameRelease(first, second)) {
+            requireDivergedStore(first, second);
+            requireDivergedStore(second, first);
+        }
         return found;
+    }
+
+    /** Without its store, a diverged replica is replayed correctly and seems to be healthy. */
+    private static void requireDivergedStore(
+            ReplayedReplica<?, ?> halted, ReplayedReplica<?, ?> other) throws IOException {
+        if (halted.machine() instanceof DurableStateMachine
+                && halted.source().hasDiverged()
+                && !halted.startsFromStore()
+                && !(other.startsFromStore() && other.source().hasDiverged())) {
+            throw new RefusedException(
+                    "the replays agree, but the state with which "
+                            + halted
+                            + " diverged was not compared: only its store has it. Copy the store"
+                            + " from the same host, and create that replay's state machine on the"
+                            + " copy.");
+        }
+    }
+
+    /** Returns the first index from which one replica can continue with the other's entries. */
+    private static long joinIndex(ReplayedReplica<?, ?> behind, ReplayedReplica<?, ?> ahead) {
+        return Math.max(
+                Objects.requireNonNull(behind.starts().floor(ahead.starts().first())),
+                ahead.source().baseIndex());
+    }
+
+    private boolean haveSameLogAt(long index) throws IOException {
+        first.reloadAt(index);
+        second.reloadAt(index);
+        return haveSameLog();
+    }
+
+    private boolean haveSameLog() {
+        StateHash one = first.libraryHash();
+        StateHash other = second.libraryHash();
+        return one == null || other == null || one.log() == other.log();
+    }
+
+    /**
+     * Compares at the position of a store, which cannot go back. The other log ends earlier, or
+     * with uncommitted entries, as when its replica has halted and the group has continued.
+     */
+    private @Nullable ReplayDifference<C, R> atStore(
+            ReplayedReplica<?, ?> behind, ReplayedReplica<?, ?> ahead) throws IOException {
+        long index = ahead.starts().first();
+        long join = joinIndex(behind, ahead);
+        behind.reloadAt(join);
+        behind.follow(ahead.source(), index);
+        ahead.reloadAt(index);
+        if (!haveSameLog()) {
+            return new ReplayDifference<>(
+                    Kind.ENTRY,
+                    Math.min(1, join),
+                    join,
+                    null,
+                    "the logs differ, so the states cannot be compared. The end of one is"
+                            + " uncommitted, or the replicas have different histories.");
+        }
+        String state = StateDifference.between(first, second);
+        return state == null ? null : atFirstCommonIndex(index, state);
+    }
+
+    /** The last resort for a store that is known to differ, if no log connects the two states. */
+    private @Nullable ReplayDifference<C, R> atDifferentIndexes(
+            ReplayedReplica<?, ?> halted, ReplayedReplica<?, ?> later) throws IOException {
+        halted.reloadAt(halted.starts().first());
+        later.reloadAt(later.starts().first());
+        String state = StateDifference.ofMachines(first, second);
+        return state == null
+                ? null
+                : new ReplayDifference<>(
+                        Kind.BEFORE_LOG,
+                        1,
+                        later.index(),
+                        null,
+                        "%s diverged by index %d, but %s starts at %d, so a command in between may explain this difference. To be sure, use an older backup, or a healthy host's directory and store while its log still has those commands. Here, %s"
+                                .formatted(halted, halted.index(), later, later.index(), state));
+    }
+
+    private ReplayDifference<C, R> atFirstCommonIndex(long index, String state) {
+        ReplayedReplica<?, ?> stored = first.startsFromStore() ? first : second;
+        ReplayedReplica<?, ?> other = stored == first ? second : first;
+        if (stored.startsFromStore()
+                && !other.startsFromStore()
+                && stored.starts().first() == index
+                && other.starts().first() < index) {
+            return new ReplayDifference<>(
+                    Kind.SNAPSHOT,
+                    Objects.requireNonNull(other.starts().lower(index)) + 1,
+                    index,
+                    null,
+                    "the store of "
+                            + stored
+                            + " is not the replayed state: its host ran other code, or apply is not"
+                            + " deterministic. Here, "
+                            + state);
+        }
+        return new ReplayDifference<>(
+                Kind.BEFORE_LOG,
+                1,
+                index,
+                null,
+                "the replicas already differ at the first index that both can reach."
+                        + " An older backup may show where this began. Here, "
+                        + state);
     }
 
     /**
@@ -75,9 +197,7 @@ final class ReplayComparison<C, R> {
                         ? null
                         : new ReplayDifference<>(
                                 Kind.SNAPSHOT,
-                                Objects.requireNonNullElse(
-                                                halted.source().starts().lower(index), 0L)
-                                        + 1,
+                                Objects.requireNonNullElse(halted.starts().lower(index), 0L) + 1,
                                 index,
                                 null,
                                 halted
@@ -92,14 +212,7 @@ final class ReplayComparison<C, R> {
         if (atStart != null) {
             return from == 0
                     ? new ReplayDifference<>(Kind.STATE, 0, 0, null, "initially, " + atStart)
-                    : new ReplayDifference<>(
-                            Kind.BEFORE_LOG,
-                            1,
-                            from,
-                            null,
-                            "the replicas already differ at the first index that both can reach."
-                                    + " An older backup may show where this began. Here, "
-                                    + atStart);
+                    : atFirstCommonIndex(from, atStart);
         }
         ReplayDifference<C, R> found = scan(to);
         while (found != null
@@ -198,7 +311,7 @@ final class ReplayComparison<C, R> {
         }
         return new ReplayDifference<>(
                 Kind.SNAPSHOT,
-                Objects.requireNonNullElse(suspect.source().starts().lower(index), 0L) + 1,
+                Objects.requireNonNullElse(suspect.starts().lower(index), 0L) + 1,
                 index,
                 null,
                 "the snapshot in "
@@ -209,7 +322,7 @@ final class ReplayComparison<C, R> {
     }
 
     private static boolean hasSnapshot(ReplayedReplica<?, ?> replica, long index) {
-        return replica.source().starts().contains(index);
+        return replica.starts().contains(index);
     }
 
     private static boolean sameOutcome(

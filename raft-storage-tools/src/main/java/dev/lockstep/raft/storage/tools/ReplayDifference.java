@@ -29,8 +29,8 @@ public record ReplayDifference<C, R>(
         /** The states after the same commands. */
         STATE,
         /**
-         * A stored snapshot or diverged state, and the replayed state: the replay does not repeat
-         * what a host did.
+         * A stored snapshot, diverged state or copied store, and the replayed state: the replay
+         * does not repeat what a host did.
          */
         SNAPSHOT,
         /** The earliest states that both replicas can reach, so the cause is not retained. */

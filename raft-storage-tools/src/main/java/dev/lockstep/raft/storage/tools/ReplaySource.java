@@ -1,13 +1,16 @@
 package dev.lockstep.raft.storage.tools;
 
+import dev.lockstep.raft.applied.AppliedState;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.runtime.backup.BackupManifest;
 import dev.lockstep.raft.runtime.backup.EntryCursor;
+import dev.lockstep.raft.spi.Note;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.NavigableSet;
 import org.jspecify.annotations.Nullable;
 
@@ -34,9 +37,12 @@ interface ReplaySource extends Closeable {
 
     /**
      * Returns the indexes at which a replay can start: those of the usable snapshots, and 0 if the
-     * log is complete. There is at least one.
+     * log is complete. There is none if only a durable store has the state.
      */
     NavigableSet<Long> starts();
+
+    /** Returns the index after which the stored entries begin. */
+    long baseIndex();
 
     long lastIndex();
 
@@ -47,12 +53,28 @@ interface ReplaySource extends Closeable {
     InputStream openSnapshot(long index) throws IOException;
 
     /**
+     * Rebuilds the sessions and the log hash at the position of the replica's durable store.
+     *
+     * @param notes the store's notes, which are not empty
+     * @throws RefusedException if the store does not match this data
+     */
+    AppliedState stateOfStore(List<Note> notes) throws IOException;
+
+    /** Returns whether the replica is halted with {@code STATE_DIVERGED}. */
+    default boolean hasDiverged() throws IOException {
+        return false;
+    }
+
+    /**
      * Opens the state that a replica kept when it diverged. Returns null unless it is still halted.
      */
     default @Nullable InputStream openDiverged() throws IOException {
         return null;
     }
 
-    /** Opens the entries after one of the {@link #starts}. */
+    /**
+     * Opens the entries after an index. For a backup that is the {@link #baseIndex}; for a
+     * directory it may be later.
+     */
     EntryCursor entriesAfter(long index) throws IOException;
 }

@@ -8,11 +8,13 @@ import dev.lockstep.raft.model.PublishedEvent;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.node.Codecs;
+import dev.lockstep.raft.runtime.apply.StoreNotes;
 import dev.lockstep.raft.runtime.backup.EntryCursor;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.LazyResults;
+import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.SnapshotReader;
 import dev.lockstep.raft.spi.SnapshotSection;
 import dev.lockstep.raft.spi.StateHasher;
@@ -24,12 +26,20 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A state machine and its sessions at one index of a stored log. */
+/**
+ * A state machine and its sessions at one index of a stored log.
+ *
+ * <p>A durable store with notes is a replica's own, or a copy that cannot be told from it. It is
+ * never cleared, restored or committed: later commands stay in its open batch. Its position is
+ * therefore the only start.
+ */
 final class ReplayedReplica<C, R> implements Closeable {
     private final String name;
     private final ReplaySource source;
@@ -42,6 +52,9 @@ final class ReplayedReplica<C, R> implements Closeable {
     private AppliedState state = new AppliedState();
     private EntryCursor entries = () -> null;
     private long index;
+    private NavigableSet<Long> starts;
+    private boolean startsFromStore;
+    private boolean hasUncommittedCommands;
 
     /** False from the start of a change until its end, so that a failure leaves it false. */
     private boolean usable;
@@ -59,6 +72,7 @@ final class ReplayedReplica<C, R> implements Closeable {
         this.machines = machines;
         this.codecs = codecs;
         this.committedIndex = source.committedIndex();
+        this.starts = source.starts();
     }
 
     /** Returns a replica of the same release in its initial state. It reads no entries. */
@@ -70,7 +84,21 @@ final class ReplayedReplica<C, R> implements Closeable {
     }
 
     boolean canReach(long target) {
-        return source.starts().first() <= target && target <= source.lastIndex();
+        return starts.first() <= target && target <= source.lastIndex();
+    }
+
+    /** Returns the indexes at which a state can be loaded. */
+    NavigableSet<Long> starts() {
+        return starts;
+    }
+
+    boolean startsFromStore() {
+        return startsFromStore;
+    }
+
+    /** Returns whether a durable state machine's snapshot would miss applied commands. */
+    boolean hasUncommittedCommands() {
+        return hasUncommittedCommands;
     }
 
     ReplaySource source() {
@@ -116,7 +144,7 @@ final class ReplayedReplica<C, R> implements Closeable {
 
     /** Rebuilds the state at an index from the latest start at or before it. */
     void reloadAt(long target) throws IOException {
-        load(Objects.requireNonNull(source.starts().floor(target)));
+        load(Objects.requireNonNull(starts.floor(target)));
         advanceTo(target);
     }
 
@@ -126,24 +154,88 @@ final class ReplayedReplica<C, R> implements Closeable {
         }
     }
 
-    /** Replaces the state machine with a new one at one of the source's starts. */
+    /** Continues with the entries of another replica, whose log must include the next one. */
+    void follow(ReplaySource other, long target) throws IOException {
+        try (EntryCursor borrowed = other.entriesAfter(index)) {
+            while (index < target) {
+                usable = false;
+                ReplayStep<C, R> unused = apply(Objects.requireNonNull(borrowed.next()));
+            }
+        }
+        usable = index > source.lastIndex(); // otherwise its own entries would not continue it
+    }
+
+    /** Creates the first state machine, at its store's position or else at the latest start. */
+    void open() throws IOException {
+        List<Note> notes = replaceMachine();
+        if (!notes.isEmpty()) {
+            startsFromStore = true;
+            resumeStore(notes);
+            starts = new TreeSet<>(List.of(index));
+        } else if (starts.isEmpty()) {
+            throw new RefusedException(
+                    "the snapshot in "
+                            + name
+                            + " holds no state: it refers to the store of a durable state machine,"
+                            + " and the log starts only after index "
+                            + source.baseIndex()
+                            + ". Copy the directory of that store from the same stopped host (for a"
+                            + " RocksStateMachine, the one passed to its constructor), and create"
+                            + " the state machine on the copy.");
+        } else {
+            fillEmptyMachine(starts.last());
+        }
+    }
+
+    /** Replaces the state machine with a new one at one of the {@link #starts}. */
     void load(long start) throws IOException {
+        List<Note> notes = replaceMachine();
+        if (notes.isEmpty() && !startsFromStore) {
+            fillEmptyMachine(start);
+        } else if (!notes.isEmpty() && startsFromStore && StoreNotes.indexIn(notes) == start) {
+            resumeStore(notes);
+        } else {
+            throw new RefusedException(
+                    "the supplier returned a state machine with another store than at first. Nothing"
+                            + " was changed. Each needs "
+                            + (startsFromStore
+                                    ? "the same copy of the store."
+                                    : "an empty store."));
+        }
+    }
+
+    /** Returns the notes in the new state machine's store. */
+    private List<Note> replaceMachine() throws IOException {
         checkOpen();
         usable = false;
         StateMachine previous = machine;
         release();
         createMachine(previous);
+        return machine instanceof DurableStateMachine durable ? durable.open() : List.of();
+    }
+
+    private void resumeStore(List<Note> notes) throws IOException {
+        state = source.stateOfStore(notes);
+        try {
+            checkData();
+        } catch (IOException | RuntimeException e) {
+            throw new IOException(
+                    "the state machine cannot read the store of " + name + ": " + e, e);
+        }
+        startAt(state.index());
+    }
+
+    private void fillEmptyMachine(long start) throws IOException {
         if (machine instanceof DurableStateMachine durable) {
-            if (!durable.open().isEmpty()) {
-                throw new RefusedException(
-                        "the store of this durable state machine belongs to a replica, and a replay"
-                                + " would overwrite it. Nothing was changed. Use an empty store.");
-            }
             durable.clear(); // an earlier replay leaves state, but no notes
         }
         if (start > 0) {
             restore(source.openSnapshot(start), "the snapshot at index " + start + " in " + name);
         }
+        startAt(start);
+    }
+
+    private void startAt(long start) throws IOException {
         entries = source.entriesAfter(start);
         index = start;
         usable = true;
@@ -156,7 +248,9 @@ final class ReplayedReplica<C, R> implements Closeable {
                     "the supplier returned the same state machine again; it must create a new one");
         }
         machine = fresh;
-        hasher = fresh.stateHasher();
+        StateHasher own = fresh.stateHasher();
+        hasher = own == null || own.scheme() == 0 ? null : own; // 0 repeats stateHash()
+        hasUncommittedCommands = false;
         state = new AppliedState();
     }
 
@@ -172,6 +266,7 @@ final class ReplayedReplica<C, R> implements Closeable {
             state.restore(Payload.wrap(reader.section(SnapshotSection.REPLICATED).readAllBytes()));
             try {
                 machine().restore(new DataInputStream(reader.section(SnapshotSection.APPLICATION)));
+                checkData();
             } catch (IOException | RuntimeException e) {
                 StorageException damage = reader.damage();
                 throw damage != null
@@ -201,6 +296,7 @@ final class ReplayedReplica<C, R> implements Closeable {
                             return ran.get(0).encodedResult();
                         });
         commit();
+        hasUncommittedCommands |= startsFromStore && !ran.isEmpty();
         index = entry.index();
         usable = true;
         return ran.isEmpty() ? null : ran.get(0);
@@ -251,8 +347,14 @@ final class ReplayedReplica<C, R> implements Closeable {
                 entry.index() > committedIndex);
     }
 
-    private void commit() throws IOException {
+    private void checkData() throws IOException {
         if (machine instanceof DurableStateMachine durable) {
+            durable.checkData();
+        }
+    }
+
+    private void commit() throws IOException {
+        if (!startsFromStore && machine instanceof DurableStateMachine durable) {
             durable.commit(List.of());
         }
     }

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.storage.tools;
 
 import dev.lockstep.raft.model.StateHash;
+import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.ComparableState;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.SnapshotSource;
@@ -51,7 +52,7 @@ final class StateDifference {
     static @Nullable String ofMachines(ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second)
             throws IOException {
         String direct = directly(first, second);
-        if (direct == null || isSameRelease(first, second)) {
+        if (direct == null || isSameRelease(first, second) || areStores(first, second)) {
             return direct;
         }
         // One direction alone would hide whatever that release's restore drops.
@@ -61,6 +62,9 @@ final class StateDifference {
                 continue; // a second instance might share its store
             }
             ReplayedReplica<?, ?> writer = reader == first ? second : first;
+            if (writer.hasUncommittedCommands()) {
+                continue;
+            }
             try (ReplayedReplica<?, ?> copy =
                     reader.scratch(writer + ", read by the other release")) {
                 if (transfer(writer.machine(), copy.machine())) {
@@ -75,11 +79,34 @@ final class StateDifference {
         return compared ? null : "neither release could be given the other's state, and " + direct;
     }
 
-    private static boolean isSameRelease(
-            ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second) {
+    static boolean isSameRelease(ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second) {
         return first.machine().getClass().equals(second.machine().getClass())
                 && scheme(first) == scheme(second)
                 && haveSameHashVersion(first, second);
+    }
+
+    private static boolean areStores(ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second) {
+        return first.machine() instanceof DurableStateMachine
+                && second.machine() instanceof DurableStateMachine;
+    }
+
+    /** Two releases of a store can be compared if they inherit the comparison from one class. */
+    private static boolean areComparable(
+            ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second) {
+        return first.machine() instanceof ComparableState one
+                && second.machine() instanceof ComparableState other
+                && (isSameRelease(first, second)
+                        || (areStores(first, second) && comparer(one).equals(comparer(other))));
+    }
+
+    private static Class<?> comparer(ComparableState state) {
+        try {
+            return state.getClass()
+                    .getMethod("firstStateDifference", StateMachine.class)
+                    .getDeclaringClass();
+        } catch (NoSuchMethodException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     private static boolean haveSameHashVersion(
@@ -123,27 +150,65 @@ final class StateDifference {
             OptionalLong one = first.machine().stateHash();
             OptionalLong other = second.machine().stateHash();
             if (one.isEmpty() || other.isEmpty() || !haveSameHashVersion(first, second)) {
-                return ofContents(first, second);
+                return withoutHashes(first, second);
             }
             equal = one.equals(other);
         }
         if (equal) {
             return null;
         }
-        String contents = ofContents(first, second);
+        String path = firstPath(first, second);
+        if (path != null) {
+            return "the state hashes differ, and " + path;
+        }
+        if (holdsFiles(first, second) || hasUncommittedCommands(first, second)) {
+            return "the state hashes differ"
+                    + (areComparable(first, second)
+                            ? ", but the contents are equal"
+                            : ". Implement ComparableState to see where");
+        }
+        String bytes = ofSnapshots(first, second);
         return "the state hashes differ, "
-                + (contents == null ? "but the snapshots are equal" : "and " + contents);
+                + (bytes == null ? "but the snapshots are equal" : "and " + bytes);
     }
 
-    /** Names the first path that differs if the state machine can, or else the first byte. */
-    private static @Nullable String ofContents(
+    private static @Nullable String withoutHashes(
             ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second) throws IOException {
+        String path = firstPath(first, second);
+        if (path != null || (areStores(first, second) && areComparable(first, second))) {
+            return path;
+        }
+        if (hasUncommittedCommands(first, second)) {
+            throw new RefusedException(
+                    "the states cannot be compared: a replay commits nothing to a copied store, so"
+                            + " it cannot take a snapshot. Implement stateHash or ComparableState.");
+        }
+        String bytes = ofSnapshots(first, second);
+        return bytes != null && holdsFiles(first, second)
+                ? "the checkpoints differ, as a database's files can for equal states. Implement stateHash or ComparableState to be sure. Here, "
+                        + bytes
+                : bytes;
+    }
+
+    private static boolean holdsFiles(ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second) {
+        return first.machine() instanceof CheckpointStateMachine
+                && second.machine() instanceof CheckpointStateMachine;
+    }
+
+    private static boolean hasUncommittedCommands(
+            ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second) {
+        return first.hasUncommittedCommands() || second.hasUncommittedCommands();
+    }
+
+    /** Names the first path that differs, if the state machines can. */
+    private static @Nullable String firstPath(
+            ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second) {
         ComparableState.Difference found =
-                isSameRelease(first, second) && first.machine() instanceof ComparableState state
-                        ? state.firstStateDifference(second.machine())
+                areComparable(first, second)
+                        ? ((ComparableState) first.machine()).firstStateDifference(second.machine())
                         : null;
         return found == null
-                ? ofSnapshots(first, second)
+                ? null
                 : "the first difference is at %s:\n  %s: %s\n  %s: %s"
                         .formatted(found.path(), first, found.value(), second, found.otherValue());
     }

@@ -322,7 +322,7 @@ class ReplayTest {
     }
 
     @Test
-    void durableMachineNeedsABackupAndAnEmptyStore() throws Exception {
+    void backupOfADurableMachineNeedsAnEmptyStore() throws Exception {
         StoredSum original = new StoredSum();
         try (RaftHost host = alone(0)) {
             RaftGroup group = host.open("g", original);
@@ -334,7 +334,8 @@ class ReplayTest {
             group.snapshot().get();
             add(group, 3);
         }
-        assertThatThrownBy(() -> replay("n1")).hasMessageContaining("Replay an online backup");
+        assertThatThrownBy(() -> replay("n1"))
+                .hasMessageContaining("Copy the directory of that store");
         Replay.Builder backup = Replay.of(root.resolve("g.backup"), "g");
         assertThatThrownBy(() -> backup.open(() -> original)).hasMessageContaining("empty store");
         assertThat(original.sum).isEqualTo(6);
