@@ -244,6 +244,8 @@ public final class RaftSimulation {
                     plan.toString(),
                     time.recent().toString(),
                     () -> replicated.diagnose(cluster.safety().commands(SimulatedCluster.GROUP)));
+        } finally {
+            replicated.closeMachines();
         }
         return () -> finish(workload, nemesis, begin, cpuBegin);
     }

@@ -56,6 +56,9 @@ public interface Application<I, O> {
     /** Sets the listener for scheduled commands, which are operations of no client. */
     default void onScheduledCommand(ScheduledListener<I, O> listener) {}
 
+    /** Closes the state machines after a run. Only {@link #diagnose} may follow. */
+    default void closeMachines() {}
+
     /** Returns the bug in the state machine that explains a failed run, or null. */
     default @Nullable Finding diagnose(List<Command> log) {
         return null;

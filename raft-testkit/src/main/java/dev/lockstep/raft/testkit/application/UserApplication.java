@@ -57,6 +57,11 @@ public final class UserApplication implements Application<UserApplication.Reques
     }
 
     @Override
+    public void closeMachines() {
+        subject.close();
+    }
+
+    @Override
     public void checkStates(List<Command> log, Map<String, StateMachine> replicas) {
         subject.check(log, finalQueries(), replicas);
     }

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Calls one instance of the application's state machine and attributes exceptions to it. A durable
- * state machine is also opened and committed as its contract requires.
+ * state machine is also opened and committed as its contract requires. Hosts must not see it as
+ * durable, because each boot gives it an empty store, which they would refuse.
  */
 final class Instance extends ForwardingMachine {
     private final Subject subject;
@@ -35,7 +36,13 @@ final class Instance extends ForwardingMachine {
         this.subject = subject;
         this.machine = machine;
         if (machine instanceof DurableStateMachine durable) {
-            call(() -> "open()", durable::open);
+            call(
+                    () -> "open()",
+                    () -> {
+                        durable.open();
+                        durable.checkData();
+                        return durable;
+                    });
         }
     }
 
@@ -147,6 +154,9 @@ final class Instance extends ForwardingMachine {
         subject.snapshotOrRestoreAt(lastIndex);
         commit();
         machine.restore(in);
+        if (machine instanceof DurableStateMachine durable) {
+            durable.checkData();
+        }
         commit();
     }
 

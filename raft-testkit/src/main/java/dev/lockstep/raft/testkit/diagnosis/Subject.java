@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.testkit.machine.OwnedMachines;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -16,8 +17,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The state machine under test. Creates its instances for one run and records what they did. */
-public final class Subject {
+public final class Subject implements AutoCloseable {
     private final Supplier<? extends StateMachine> factory;
+    private final OwnedMachines machines;
     private final StateComparison comparison;
     private final Set<Long> snapshotIndexes = new TreeSet<>();
     private @Nullable MachineException firstException;
@@ -30,6 +32,7 @@ public final class Subject {
 
     public Subject(Supplier<? extends StateMachine> factory, StateComparison comparison) {
         this.factory = factory;
+        this.machines = new OwnedMachines(factory);
         this.comparison = comparison;
     }
 
@@ -94,8 +97,13 @@ public final class Subject {
         if (fresh.machine() instanceof DurableStateMachine) {
             return;
         }
-        Trials trials = trials(log, queries);
-        Finding sideEffect = SideEffectExperiments.spotCheck(trials, snapshot.size());
+        try (Subject experiments = forExperiments()) {
+            spotCheck(new Trials(experiments, log, queries, snapshotIndexes), snapshot.size());
+        }
+    }
+
+    private static void spotCheck(Trials trials, int snapshotBytes) {
+        Finding sideEffect = SideEffectExperiments.spotCheck(trials, snapshotBytes);
         if (sideEffect != null) {
             throw new AssertionError(sideEffect.text(), sideEffect.thrown());
         }
@@ -107,17 +115,30 @@ public final class Subject {
 
     /** Returns the bug that experiments with a failed run's commands and queries show, or null. */
     public @Nullable Finding diagnose(List<Command> log, List<Payload> queries) {
-        Finding found = new Diagnosis(trials(log, queries)).find();
-        return found == null && firstException != null ? firstException.finding() : found;
+        try (Subject experiments = forExperiments()) {
+            Finding found =
+                    new Diagnosis(new Trials(experiments, log, queries, snapshotIndexes)).find();
+            return found == null && firstException != null ? firstException.finding() : found;
+        }
+    }
+
+    /** Closes the state machines of the run. {@link #diagnose} still works afterwards. */
+    @Override
+    public void close() {
+        machines.close();
+    }
+
+    void release(Instance instance) {
+        machines.release(instance.machine());
     }
 
     /** The experiments get their own subject, so that they do not add to this run's record. */
-    private Trials trials(List<Command> log, List<Payload> queries) {
-        return new Trials(new Subject(factory, comparison), log, queries, snapshotIndexes);
+    private Subject forExperiments() {
+        return new Subject(factory, comparison);
     }
 
     Instance after(List<Command> commands) {
-        Instance instance = new Instance(this, factory.get());
+        Instance instance = new Instance(this, machines.get());
         instance.applyAll(commands);
         return instance;
     }

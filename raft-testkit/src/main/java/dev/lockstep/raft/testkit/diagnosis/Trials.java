@@ -113,7 +113,11 @@ final class Trials {
                 }
             }
             interleaved.accept(instance, to);
-            return firstDifference(reference.state(), state(instance));
+            Difference found = firstDifference(reference.state(), state(instance));
+            if (found == null) { // a difference may refer to a live view
+                subject.release(instance);
+            }
+            return found;
         } catch (MachineException e) {
             return new Difference("an exception", null, e);
         }

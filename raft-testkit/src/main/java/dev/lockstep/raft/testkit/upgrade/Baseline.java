@@ -4,7 +4,6 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.ComparableState;
-import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.diagnosis.Output;
 import dev.lockstep.raft.testkit.diagnosis.Values;
@@ -44,19 +43,40 @@ final class Baseline {
     /** Follows the replica that is being compared. */
     private Replica following;
 
+    private final boolean keepsStores;
+
+    /** Whether the releases declare that equal stores may differ. Then only answers count. */
+    private final boolean reencodesRows;
+
     private @Nullable AssertionError failure;
 
     private record Applied(Command command, Output output) {}
 
-    private record Snapshot(Release release, long index, Payload bytes) {}
+    /** The contents are a snapshot's bytes, or the hashes of a store whose bytes vary. */
+    private record Snapshot(Release release, long index, Object contents) {}
 
     Baseline(Release previous, Release next, List<Payload> queries, @Nullable Codec<?> results) {
         this.previous = previous;
         this.next = next;
         this.queries = queries;
         this.results = results;
-        this.leading = new Replica(previous.factory().get());
-        this.following = new Replica(previous.factory().get());
+        this.leading = previous.newReplica();
+        this.following = previous.newReplica();
+        try (Replica upgraded = next.newReplica()) {
+            keepsStores = leading.isDurable() && upgraded.isDurable();
+            reencodesRows = keepsStores && !queries.isEmpty() && !hashAlike(leading, upgraded);
+        }
+    }
+
+    private static boolean hashAlike(Replica one, Replica other) {
+        return one.hashes().isEmpty() == other.hashes().isEmpty()
+                && one.machine().stateHashVersion().orElse(0)
+                        == other.machine().stateHashVersion().orElse(0);
+    }
+
+    /** Returns whether both releases are durable, so that a store outlives a restart. */
+    boolean keepsStores() {
+        return keepsStores;
     }
 
     /** Returns the first failure of {@link #check}, which must not throw into a host. */
@@ -130,22 +150,24 @@ final class Baseline {
     void compare(String node, DeployedMachine machine) {
         Replica expected = at(machine.lastIndex());
         Release release = machine.release();
-        Payload snapshot =
-                by(
-                        release + " cannot take a snapshot on " + node,
-                        () -> Replica.snapshotOf(machine.delegate()));
-        Snapshot taken = new Snapshot(release, machine.lastIndex(), snapshot);
+        Replica actual = machine.replica();
+        Payload snapshot = by(release + " cannot take a snapshot on " + node, actual::snapshot);
+        List<Long> hashes = actual.isDurable() ? actual.hashes() : List.of();
+        Snapshot taken =
+                new Snapshot(
+                        release,
+                        machine.lastIndex(),
+                        !hashes.isEmpty() && actual.snapshotHoldsFiles() ? hashes : snapshot);
         if (!taken.equals(lastChecked.put(release, taken))) { // restores take most of the time
-            compareRestored(node, expected, taken);
+            compareRestored(node, expected, release, snapshot);
         }
         requireAnswers(expected, release + " fails on " + node, release, machine);
     }
 
-    private void compareRestored(String node, Replica expected, Snapshot snapshot) {
-        Release release = snapshot.release();
+    private void compareRestored(String node, Replica expected, Release release, Payload snapshot) {
         requireState(
                 expected,
-                restored(previous, release, snapshot.bytes()),
+                restored(previous, release, snapshot),
                 "the state of "
                         + release
                         + " on "
@@ -153,7 +175,7 @@ final class Baseline {
                         + " is not what "
                         + previous
                         + " makes of the same commands. A command has another effect, a snapshot has lost a write, or a query has changed the state");
-        Replica upgraded = restored(next, release, snapshot.bytes());
+        Replica upgraded = restored(next, release, snapshot);
         Payload again = by(next + " cannot take a snapshot", upgraded::snapshot);
         requireState(
                 expected,
@@ -164,6 +186,7 @@ final class Baseline {
                         + release
                         + " and writes its own");
         requireAnswers(expected, next + " fails after a restore", next, upgraded.machine());
+        upgraded.close();
     }
 
     private void requireAnswers(
@@ -182,7 +205,8 @@ final class Baseline {
 
     private Replica at(long index) {
         if (following.index() > index) {
-            following = new Replica(previous.factory().get());
+            following.close();
+            following = previous.newReplica();
         }
         log.subMap(following.index(), false, index, true)
                 .values()
@@ -191,7 +215,7 @@ final class Baseline {
     }
 
     private Replica restored(Release reader, Release writer, Payload snapshot) {
-        Replica replica = new Replica(reader.factory().get());
+        Replica replica = reader.newReplica();
         return by(
                 reader
                         + " cannot read a snapshot of "
@@ -203,16 +227,19 @@ final class Baseline {
                 });
     }
 
+    /** Compares with a restored instance, and closes it. */
     private void requireState(Replica expected, Replica actual, String meaning) {
-        String difference = stateDifference(expected, actual);
-        if (difference != null) {
-            throw new AssertionError(meaning + "\n  " + difference);
+        try (actual) {
+            String difference = stateDifference(expected, actual);
+            if (difference != null) {
+                throw new AssertionError(meaning + "\n  " + difference);
+            }
         }
     }
 
     /** Compares two instances of the previous release by the most telling means that it has. */
     private @Nullable String stateDifference(Replica expected, Replica actual) {
-        if (expected.machine() instanceof ComparableState state) {
+        if (!reencodesRows && expected.machine() instanceof ComparableState state) {
             ComparableState.Difference found = state.firstStateDifference(actual.machine());
             if (found != null) {
                 return found.path() + difference(found.value(), found.otherValue());
@@ -227,25 +254,26 @@ final class Baseline {
                         + difference(known, other == null ? "an exception" : other);
             }
         }
-        if (expected.machine() instanceof ComparableState) {
+        if (reencodesRows || expected.machine() instanceof ComparableState) {
             return null;
+        }
+        boolean sameHashes = expected.hashes().equals(actual.hashes());
+        if (expected.snapshotHoldsFiles() && (expected.comparesItself() || !queries.isEmpty())) {
+            return sameHashes ? null : "the state hashes differ";
         }
         Payload first = expected.snapshot();
         Payload second = actual.snapshot();
-        boolean sameHashes = hashes(expected.machine()).equals(hashes(actual.machine()));
         // The bytes count only if a restore alone keeps them, and they hold no timestamp.
-        if (!StoredValues.same(first, second)
-                && (!sameHashes
-                        || StoredValues.same(
-                                first, restored(previous, previous, first).snapshot()))) {
+        if (!StoredValues.same(first, second) && (!sameHashes || survivesRestore(first))) {
             return "the snapshot" + difference(first, second);
         }
         return sameHashes ? null : "the state hashes differ";
     }
 
-    private static List<?> hashes(StateMachine machine) {
-        StateHasher hasher = machine.stateHasher();
-        return List.of(machine.stateHash(), hasher == null ? 0 : hasher.capture().getAsLong());
+    private boolean survivesRestore(Payload snapshot) {
+        try (Replica copy = restored(previous, previous, snapshot)) {
+            return StoredValues.same(snapshot, copy.snapshot());
+        }
     }
 
     private static @Nullable Payload answer(Replica replica, Payload query) {

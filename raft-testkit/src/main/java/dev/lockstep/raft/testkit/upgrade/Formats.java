@@ -1,6 +1,7 @@
 package dev.lockstep.raft.testkit.upgrade;
 
 import dev.lockstep.raft.node.Codecs;
+import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.DescribedFormat;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.DataInputStream;
@@ -64,6 +65,9 @@ final class Formats {
 
     /** Returns whether snapshots are read by other code than the class that describes them. */
     private static boolean overridesRestore(DescribedFormat machine) {
+        if (machine instanceof CheckpointStateMachine) {
+            return false; // it restores files, and converts no row
+        }
         Class<?> type = machine.getClass();
         return Replica.call(
                 "inspecting " + type.getName(),

@@ -2,35 +2,49 @@ package dev.lockstep.raft.testkit.upgrade;
 
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.ComparableState;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.FileSnapshot;
 import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.diagnosis.Output;
 import dev.lockstep.raft.testkit.diagnosis.Values;
+import dev.lockstep.raft.testkit.machine.OwnedMachines;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 
 /** Drives one instance of a state machine, and reports its exceptions as failed assertions. */
-final class Replica {
+final class Replica implements AutoCloseable {
     // Results can contain positions and timestamps, so existing recordings depend on these values.
     private static final long TERM = 1;
     private static final long START_MILLIS = 1_700_000_000_000L;
     private static final long STEP_MILLIS = 1000;
 
+    private final OwnedMachines owner;
     private final StateMachine machine;
     private long index;
 
-    Replica(StateMachine machine) {
-        this.machine = machine;
+    Replica(OwnedMachines owner) {
+        this.owner = owner;
+        this.machine = owner.get();
         if (machine instanceof DurableStateMachine durable) {
-            call("open()", durable::open);
+            call(
+                    "open()",
+                    () -> {
+                        durable.open();
+                        durable.checkData();
+                        return durable;
+                    });
         }
     }
 
@@ -66,11 +80,44 @@ final class Replica {
                 "query " + Values.show(query), () -> new Output(machine.query(query), List.of()));
     }
 
-    Payload snapshot() {
-        return snapshotOf(machine);
+    /** Returns the hashes that the state machine offers, which may be none. */
+    List<Long> hashes() {
+        return call(
+                "the state hash",
+                () -> {
+                    List<Long> hashes = new ArrayList<>();
+                    machine.stateHash().ifPresent(hashes::add);
+                    StateHasher hasher = machine.stateHasher();
+                    if (hasher != null && hasher.scheme() != 0) { // 0 repeats stateHash()
+                        hashes.add(hasher.capture().getAsLong());
+                    }
+                    return hashes;
+                });
     }
 
-    static Payload snapshotOf(StateMachine machine) {
+    boolean isDurable() {
+        return machine instanceof DurableStateMachine;
+    }
+
+    /** Returns whether two instances can be compared without their snapshots. */
+    boolean comparesItself() {
+        return machine instanceof ComparableState || !hashes().isEmpty();
+    }
+
+    /** Returns whether a snapshot consists of a store's files, which vary for equal states. */
+    boolean snapshotHoldsFiles() {
+        return machine instanceof CheckpointStateMachine
+                || (isDurable()
+                        && call(
+                                "snapshot()",
+                                () -> {
+                                    SnapshotSource source = machine.snapshot();
+                                    source.close();
+                                    return source instanceof FileSnapshot;
+                                }));
+    }
+
+    Payload snapshot() {
         return call(
                 "snapshot()",
                 () -> {
@@ -92,12 +139,20 @@ final class Replica {
                 () -> {
                     machine.restore(
                             new DataInputStream(new ByteArrayInputStream(snapshot.toByteArray())));
+                    if (machine instanceof DurableStateMachine durable) {
+                        durable.checkData();
+                    }
                     commit();
                     return machine;
                 });
     }
 
-    private void commit() throws IOException {
+    @Override
+    public void close() {
+        owner.release(machine);
+    }
+
+    void commit() throws IOException {
         if (machine instanceof DurableStateMachine durable) {
             durable.commit(List.of());
         }

@@ -9,6 +9,7 @@ import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.spi.ScheduledCommand;
+import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import dev.lockstep.raft.testkit.cluster.ReplicatedGroup;
 import dev.lockstep.raft.testkit.diagnosis.Values;
@@ -38,7 +39,7 @@ final class RollingDeploy {
     private final Release next;
     private final List<Payload> commands;
     private final Baseline baseline;
-    private final ReplicatedGroup<DeployedMachine> group;
+    private final ReplicatedGroup<StateMachine> group;
     private final Map<String, DeployedMachine> running = new TreeMap<>();
 
     /** The samples that the previous release refuses. Once committed, one would end rollback. */
@@ -46,6 +47,7 @@ final class RollingDeploy {
 
     private final List<DeployedMachine> created = new ArrayList<>();
     private Release starting;
+    private @Nullable DeployedMachine stopped;
     private String step = "before the upgrade";
     private long acknowledgedIndex;
     private int proposals;
@@ -66,10 +68,15 @@ final class RollingDeploy {
         cluster.nodes().forEach(node -> running.put(node, created.remove(0)));
     }
 
-    private DeployedMachine create() {
+    private StateMachine create() {
         DeployedMachine machine = new DeployedMachine(starting, baseline);
+        if (stopped != null) {
+            machine.takeOver(stopped);
+            stopped.replica().close();
+            stopped = null;
+        }
         created.add(machine);
-        return machine;
+        return machine.forHost();
     }
 
     /** Throws an {@link AssertionError} that names the step at the first failure. */
@@ -110,7 +117,7 @@ final class RollingDeploy {
             await(node + " takes a snapshot", group.on(node).snapshot());
         }
         cluster.stop(node);
-        running.remove(node);
+        stopped = running.remove(node);
         runCommands(false);
 
         starting = release;

@@ -9,6 +9,7 @@ import dev.lockstep.raft.spi.DescribedFormat;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import dev.lockstep.raft.testkit.logging.QuietLogging;
+import dev.lockstep.raft.testkit.machine.OwnedMachines;
 import dev.lockstep.raft.testkit.upgrade.Recording.Call;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -32,8 +33,11 @@ import java.util.stream.Stream;
  *
  * <p>Include every kind of command in the samples, and give each field a distinct value that is not
  * its default. If the state machine or a codec is a {@link DescribedFormat}, as those for JSON are,
- * the check also compares their types, including those that no sample covers. This class is not
- * thread-safe.
+ * the check also compares their types, including those that no sample covers.
+ *
+ * <p>A store is compared by {@link dev.lockstep.raft.spi.ComparableState}, its hashes and the
+ * queries, and not by its files. The check closes the {@link AutoCloseable} state machines that it
+ * creates. This class is not thread-safe.
  *
  * @param <C> the type of commands
  * @param <Q> the type of queries
@@ -138,15 +142,18 @@ public final class UpgradeCheck<C, Q> {
      * @throws IllegalStateException if there are no commands
      */
     public void rollFrom(Supplier<? extends StateMachine> previous) {
-        Release from = new Release(false, Objects.requireNonNull(previous, "previous"));
-        Release to = new Release(true, factory);
+        Objects.requireNonNull(previous, "previous");
         if (commands.isEmpty()) {
             throw new IllegalStateException("nothing to check: add samples with commands()");
         }
-        Baseline baseline =
-                new Baseline(from, to, queries, comparesResults ? codecs.results() : null);
         boolean wasQuiet = QuietLogging.setQuiet(true);
-        try (RaftCluster cluster = RaftCluster.simulated(3, 1)) {
+        try (OwnedMachines older = new OwnedMachines(previous);
+                OwnedMachines newer = new OwnedMachines(factory);
+                RaftCluster cluster = RaftCluster.simulated(3, 1)) {
+            Release from = new Release(false, older);
+            Release to = new Release(true, newer);
+            Baseline baseline =
+                    new Baseline(from, to, queries, comparesResults ? codecs.results() : null);
             new RollingDeploy(cluster, from, to, commands, baseline).run();
         } finally {
             QuietLogging.setQuiet(wasQuiet);
@@ -171,18 +178,7 @@ public final class UpgradeCheck<C, Q> {
             throw new IllegalStateException(
                     file + " exists and was kept. Delete it only if that release never shipped.");
         }
-        StateMachine machine = factory.get();
-        Replica replica = new Replica(machine);
-        List<Call> before = applyCommands(replica);
-        List<Call> answers = queries.stream().map(q -> new Call(q, replica.query(q))).toList();
-        Payload snapshot = replica.snapshot();
-        Recording recording =
-                new Recording(
-                        new Formats(machine, codecs).descriptions(),
-                        before,
-                        answers,
-                        snapshot,
-                        applyCommands(replica));
+        Recording recording = newRecording();
         check(file, recording, "was not written, because the current code cannot reproduce it");
         try {
             Files.createDirectories(directory);
@@ -217,6 +213,21 @@ public final class UpgradeCheck<C, Q> {
         }
     }
 
+    private Recording newRecording() {
+        try (OwnedMachines machines = new OwnedMachines(factory)) {
+            Replica replica = new Replica(machines);
+            List<Call> before = applyCommands(replica);
+            List<Call> answers = queries.stream().map(q -> new Call(q, replica.query(q))).toList();
+            Payload snapshot = replica.snapshot();
+            return new Recording(
+                    new Formats(replica.machine(), codecs).descriptions(),
+                    before,
+                    answers,
+                    snapshot,
+                    applyCommands(replica));
+        }
+    }
+
     private List<Call> applyCommands(Replica replica) {
         List<Call> calls = new ArrayList<>();
         commands.forEach(command -> calls.add(new Call(command, replica.apply(command))));
@@ -231,10 +242,10 @@ public final class UpgradeCheck<C, Q> {
                             + " has no queries, so allowFormatChange would leave its state"
                             + " unchecked. Record that release again with queries().");
         }
-        try {
+        try (OwnedMachines machines = new OwnedMachines(factory)) {
             new Verification(
                             recording,
-                            factory,
+                            machines,
                             codecs,
                             comparesValues,
                             comparesResults || !comparesValues)

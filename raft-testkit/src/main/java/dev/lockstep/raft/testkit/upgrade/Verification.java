@@ -3,13 +3,13 @@ package dev.lockstep.raft.testkit.upgrade;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
-import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.spi.ComparableState;
 import dev.lockstep.raft.testkit.diagnosis.Output;
 import dev.lockstep.raft.testkit.diagnosis.Values;
+import dev.lockstep.raft.testkit.machine.OwnedMachines;
 import dev.lockstep.raft.testkit.upgrade.Recording.Call;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /**
  * Compares the current code with one recording, along both paths by which a replica recovers:
@@ -20,48 +20,101 @@ import java.util.function.Supplier;
  */
 record Verification(
         Recording recording,
-        Supplier<? extends StateMachine> factory,
+        OwnedMachines machines,
         Codecs<?, ?, ?> codecs,
         boolean comparesValues,
         boolean comparesResults) {
+    private static final String REPLAYED = "after replaying the commands";
+    private static final String RESTORED = "after restoring the snapshot";
+    private static final String NEW_EFFECT =
+            "\n  If an existing command has a new effect, undo that and add a new command: replicas would diverge. Call allowFormatChange only if the stored format alone changed, because it also turns off the check for divergence.";
+    private static final String ONLY_BYTES =
+            "\n  Only its snapshot shows this store's state. If the bytes vary for equal states, add queries(), or implement stateHash or ComparableState.";
 
     /** Throws an {@link AssertionError} at the first difference. */
     void run() {
-        StateMachine machine = factory.get();
-        Replica replayed = new Replica(machine);
+        Replica replayed = new Replica(machines);
         apply(replayed, recording.before(), "in a new instance");
-        Payload fromLog = continueFromSnapshotIndex(replayed, "after replaying the commands");
+        boolean byBytes = comparesValues && snapshotShowsState(replayed);
+        checkAtSnapshotIndex(replayed, byBytes, REPLAYED);
 
-        Replica restored = new Replica(factory.get());
+        Replica restored = new Replica(machines);
         restored.restore(recording.snapshot(), recording.before().size());
-        Payload fromSnapshot = continueFromSnapshotIndex(restored, "after restoring the snapshot");
+        checkAtSnapshotIndex(restored, byBytes, RESTORED);
+        Optional<String> atSnapshot = stateDifference(replayed, restored, byBytes);
 
-        if (comparesValues) {
-            requireSameState(fromLog, fromSnapshot);
-            // State that no snapshot holds shows only in the effect of later commands.
-            requireSameState(replayed.snapshot(), restored.snapshot());
-        }
-        new Formats(machine, codecs).requireCompatible(recording.formats(), !comparesValues);
-    }
-
-    private static void requireSameState(Payload fromLog, Payload fromSnapshot) {
-        if (!StoredValues.same(fromLog, fromSnapshot)) {
+        apply(replayed, recording.after(), REPLAYED);
+        apply(restored, recording.after(), RESTORED);
+        // State that no snapshot holds shows only in the effect of later commands.
+        Optional<String> found = atSnapshot.or(() -> stateDifference(replayed, restored, byBytes));
+        if (found.isPresent()) {
             throw new AssertionError(
                     "replaying the commands and restoring the snapshot give different states, so"
                             + " replicas would diverge"
-                            + Values.difference("replayed", fromLog, "restored", fromSnapshot));
+                            + found.get());
+        }
+        new Formats(replayed.machine(), codecs)
+                .requireCompatible(recording.formats(), !comparesValues);
+    }
+
+    /** A store's bytes count if they are reproducible data, or if nothing else shows its state. */
+    private boolean snapshotShowsState(Replica replayed) {
+        if (!replayed.isDurable()
+                || (!replayed.comparesItself() && recording.queries().isEmpty())) {
+            return true;
+        }
+        if (replayed.snapshotHoldsFiles()) {
+            return false;
+        }
+        try (Replica twin = new Replica(machines)) {
+            recording.before().forEach(command -> twin.apply(command.input()));
+            return StoredValues.same(replayed.snapshot(), twin.snapshot());
         }
     }
 
-    /** Checks the state and the remaining commands, and returns the state before those commands. */
-    private Payload continueFromSnapshotIndex(Replica replica, String when) {
+    private Optional<String> stateDifference(Replica replayed, Replica restored, boolean byBytes) {
+        if (!comparesValues) {
+            return Optional.empty();
+        }
+        if (byBytes) {
+            Payload fromLog = replayed.snapshot();
+            Payload fromSnapshot = restored.snapshot();
+            return StoredValues.same(fromLog, fromSnapshot)
+                    ? Optional.empty()
+                    : Optional.of(Values.difference("replayed", fromLog, "restored", fromSnapshot));
+        }
+        if (replayed.machine() instanceof ComparableState state) {
+            ComparableState.Difference found = state.firstStateDifference(restored.machine());
+            if (found != null) {
+                return Optional.of(
+                        ": "
+                                + found.path()
+                                + Values.difference(
+                                        "replayed", found.value(), "restored", found.otherValue())
+                                + NEW_EFFECT);
+            }
+        }
+        return replayed.hashes().equals(restored.hashes())
+                ? Optional.empty()
+                : Optional.of(": the state hashes differ" + NEW_EFFECT);
+    }
+
+    private void checkAtSnapshotIndex(Replica replica, boolean byBytes, String when) {
         for (Call query : recording.queries()) {
             compare("query", query, replica.query(query.input()), when);
         }
-        Payload snapshot = replica.snapshot();
-        requireValues("the state " + when, recording.snapshot(), snapshot);
-        apply(replica, recording.after(), when);
-        return snapshot;
+        Payload snapshot = replica.snapshot(); // must work, even if its bytes tell nothing
+        if (byBytes) {
+            try {
+                requireValues("the state " + when, recording.snapshot(), snapshot);
+            } catch (AssertionError e) {
+                throw replica.isDurable()
+                                && recording.queries().isEmpty()
+                                && !replica.comparesItself()
+                        ? new AssertionError(e.getMessage() + ONLY_BYTES, e)
+                        : e;
+            }
+        }
     }
 
     private void apply(Replica replica, List<Call> commands, String when) {
@@ -107,7 +160,7 @@ record Verification(
                             + " does not keep the recorded data: "
                             + lost.get()
                             + difference(recorded, actual)
-                            + "\n  If an existing command has a new effect, undo that and add a new command: replicas would diverge. Call allowFormatChange only if the stored format alone changed, because it also turns off the check for divergence.");
+                            + NEW_EFFECT);
         }
     }
 
