@@ -263,8 +263,10 @@ final class Baseline {
         }
         Payload first = expected.snapshot();
         Payload second = actual.snapshot();
-        // The bytes count only if a restore alone keeps them, and they hold no timestamp.
-        if (!StoredValues.same(first, second) && (!sameHashes || survivesRestore(first))) {
+        // The bytes count only if a restore alone keeps them, and they hold no timestamp. Two
+        // timestamps can have the same digits, so the second test does not ignore their order.
+        if (!StoredValues.same(first, second)
+                && (!sameHashes || (survivesRestore(first) && first.equals(expected.snapshot())))) {
             return "the snapshot" + difference(first, second);
         }
         return sameHashes ? null : "the state hashes differ";

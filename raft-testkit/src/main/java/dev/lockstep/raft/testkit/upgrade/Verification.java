@@ -68,7 +68,9 @@ record Verification(
         }
         try (Replica twin = new Replica(machines)) {
             recording.before().forEach(command -> twin.apply(command.input()));
-            return StoredValues.same(replayed.snapshot(), twin.snapshot());
+            Payload snapshot = replayed.snapshot();
+            return StoredValues.same(snapshot, twin.snapshot())
+                    && snapshot.equals(replayed.snapshot());
         }
     }
 
