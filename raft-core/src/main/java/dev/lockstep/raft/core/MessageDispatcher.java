@@ -78,7 +78,11 @@ final class MessageDispatcher {
         } else if (message instanceof ReachProbe probe) {
             roles.current().onReachProbe(from, probe);
         } else if (message instanceof FetchSnapshot request) {
-            state.snapshotSender().onFetch(from, request);
+            if (state.health.differs() && !from.isWitness()) {
+                state.outbox.send(from, SnapshotChunk.NONE); // it could replace the last good state
+            } else {
+                state.snapshotSender().onFetch(from, request);
+            }
         } else if (message instanceof SnapshotChunk chunk) {
             state.snapshotFetcher().onChunk(from, chunk);
             if (chunk.id() == null) {

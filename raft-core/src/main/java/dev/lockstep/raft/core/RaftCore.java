@@ -1,6 +1,5 @@
 package dev.lockstep.raft.core;
 
-import dev.lockstep.raft.core.divergence.Standing;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Refusal;
@@ -19,6 +18,7 @@ import dev.lockstep.raft.core.state.Readiness;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.ReplicaClosed;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.HardState;
@@ -301,6 +301,8 @@ public final class RaftCore {
         } else if (event instanceof Event.Hashed hashed) {
             state.divergence().hashed(hashed.hash());
             roles.current().onStateHash(hashed.hash());
+        } else if (event instanceof Event.StandingChanged changed) {
+            onStandingChanged(changed.standing());
         } else if (event instanceof Event.SpaceChanged changed) {
             storage.onSpaceChanged(changed.space());
         } else if (event instanceof Event.WriteRefused unwritten) {
@@ -338,6 +340,11 @@ public final class RaftCore {
             roles.current().onActivity(null, false);
             roles.current().acknowledgeAgain(); // the leader may quiesce before its next heartbeat
         }
+    }
+
+    private void onStandingChanged(Standing standing) {
+        state.health.standing(standing);
+        roles.current().onActivity(null, false); // the leader must learn of it from a heartbeat
     }
 
     /** Tells every full voter, because the leader may change before this replica returns. */
@@ -613,7 +620,7 @@ public final class RaftCore {
     public boolean appendsProposals() {
         return roles.current() instanceof Leader leading
                 && roles.fault() == null
-                && !leading.defersProposals();
+                && leading.appendsProposals();
     }
 
     /** Returns the size of this term's uncommitted entries; 0 unless this replica leads. */
@@ -629,6 +636,16 @@ public final class RaftCore {
      */
     public boolean isDistrusted() {
         return state.isDistrusted();
+    }
+
+    /** Returns the standing that the host has last reported for this replica. */
+    public Standing ownStanding() {
+        return state.health.standing();
+    }
+
+    /** Sets the standing with which the replica opens. Called before any event. */
+    public void openWith(Standing standing) {
+        state.health.standing(standing);
     }
 
     /** Returns what the comparisons after an index say about a replica. Only a leader knows. */

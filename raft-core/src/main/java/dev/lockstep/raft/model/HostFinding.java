@@ -39,7 +39,8 @@ public record HostFinding(
                     "ready",
                     "quota",
                     "zones",
-                    "timers");
+                    "timers",
+                    "comparison");
 
     /** The codes of faults: those of {@link Fault.Code}, and the others of {@link RecentError}. */
     public static final List<String> CODES = Remedies.codes();

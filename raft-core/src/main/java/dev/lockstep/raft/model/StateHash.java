@@ -1,5 +1,9 @@
 package dev.lockstep.raft.model;
 
+import java.util.Collections;
+import java.util.Map;
+import java.util.TreeMap;
+
 /**
  * Hashes of a replica's state at one log index. They are equal on all correct replicas.
  *
@@ -11,6 +15,8 @@ package dev.lockstep.raft.model;
  * @param scheme the scheme of the state machine's {@code StateHasher} or one derived from its
  *     {@code stateHashVersion}, or 0 if neither applies
  * @param schemeHash the hash of that scheme, which takes the place of {@code machine}
+ * @param parts the hashes of the state's parts by their keys, which are compared between replicas
+ *     with different schemes; usually empty
  */
 public record StateHash(
         long index,
@@ -19,7 +25,8 @@ public record StateHash(
         boolean offered,
         long machine,
         long scheme,
-        long schemeHash) {
+        long schemeHash,
+        Map<Long, Long> parts) {
     /**
      * A component of the hash, in order of comparison. A difference in one explains differences in
      * those after it.
@@ -58,6 +65,19 @@ public record StateHash(
             throw new IllegalArgumentException(
                     "the state machine hash must be 0 if none is offered: " + machine);
         }
+        parts = parts.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(parts));
+    }
+
+    /** Creates hashes without parts. */
+    public StateHash(
+            long index,
+            long log,
+            long sessions,
+            boolean offered,
+            long machine,
+            long scheme,
+            long schemeHash) {
+        this(index, log, sessions, offered, machine, scheme, schemeHash, Map.of());
     }
 
     /** Creates hashes without that of a {@code StateHasher}. */
@@ -68,6 +88,15 @@ public record StateHash(
     /** Returns a copy with the result of a {@code StateHasher}. */
     public StateHash withScheme(long scheme, long hash) {
         return new StateHash(index, log, sessions, offered, machine, scheme, hash);
+    }
+
+    /**
+     * Returns a copy with the hashes of the state's parts.
+     *
+     * @since 0.6
+     */
+    public StateHash withParts(Map<Long, Long> hashes) {
+        return new StateHash(index, log, sessions, offered, machine, scheme, schemeHash, hashes);
     }
 
     @Override

@@ -9,6 +9,7 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.runtime.capability.CapabilityTable;
 import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.health.CertificateCheck;
+import dev.lockstep.raft.runtime.health.ComparisonCheck;
 import dev.lockstep.raft.runtime.health.FaultCheck;
 import dev.lockstep.raft.runtime.health.MemberChecks;
 import dev.lockstep.raft.runtime.health.Phrases;
@@ -215,6 +216,7 @@ public final class HostFindings {
         all.addAll(ZoneCheck.run(members, inspector.connectedPeers(), capabilities::zone));
         all.addAll(ResourceChecks.quotas(quotas));
         all.add(TimerCheck.run(views, clock));
+        all.addAll(ComparisonCheck.run(members));
     }
 
     private void checkHost(List<HostFinding> all) {

@@ -255,8 +255,9 @@ public final class HostInspector {
         if (unapplied > maxUnapplied) {
             return "has " + unapplied + " committed entries to apply";
         }
-        if (view.comparisonWait() != null) {
-            return view.comparisonWait();
+        String comparison = view.comparison().notReady();
+        if (comparison != null) {
+            return comparison;
         }
         return group.catchUp().hasCaughtUp()
                 ? null

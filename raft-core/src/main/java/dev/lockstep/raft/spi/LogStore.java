@@ -275,6 +275,26 @@ public interface LogStore extends AutoCloseable {
     }
 
     /**
+     * Durably records whether a replica's state has failed a comparison. Such a replica votes, but
+     * answers nothing. {@link #remove} clears the record. Called on the log thread, and again after
+     * a failure. The default stores nothing, so that a restart forgets the difference.
+     *
+     * @throws IOException if the record may not be durable
+     * @since 0.6
+     */
+    default void recordDifference(GroupId group, boolean differs) throws IOException {}
+
+    /**
+     * Returns what {@link #recordDifference} has last stored, or false (the default) if nothing.
+     * Called on the log thread.
+     *
+     * @since 0.6
+     */
+    default boolean hasRecordedDifference(GroupId group) {
+        return false;
+    }
+
+    /**
      * The space on a volume.
      *
      * @param contents what the store keeps there: "log", "snapshot" or "log and snapshot"

@@ -10,8 +10,10 @@ import java.util.function.LongSupplier;
  */
 public interface StateHasher {
     /**
-     * Identifies the state's types and the way in which they are hashed. Only replicas with the
-     * same scheme are compared, so a release can change either. It must be constant, and not 0.
+     * Identifies the state's types and the way in which they are hashed. Replicas with different
+     * schemes are compared only {@linkplain InParts in parts}, so a release can change either. It
+     * must be constant. The scheme 0 means that the hash equals {@link StateMachine#stateHash}, and
+     * is compared with that too.
      */
     long scheme();
 

@@ -5,14 +5,16 @@ import static dev.lockstep.raft.core.CoreProbe.witness;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.groups.Tuple.tuple;
 
-import dev.lockstep.raft.core.divergence.Standing;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Effect.StatesCompared.Outcome;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.Heartbeat;
+import dev.lockstep.raft.message.HeartbeatReply;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.message.StateReport;
 import dev.lockstep.raft.message.StateVerdict;
+import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Fault;
@@ -23,6 +25,7 @@ import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.model.StateHash.Part;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -369,18 +372,74 @@ class StateComparisonTest {
         leader.event(new Event.Disconnected(id(3).node()));
         assertThat(leader.core.standing(id(2), 0)).isEqualTo(Standing.DIFFERS);
         report(leader, 3, machine(40, 3));
-        assertThat(leader.core.standing(id(2), 0)).isEqualTo(Standing.CLEARED);
+        assertThat(leader.core.standing(id(2), 0)).isEqualTo(Standing.UNCOMPARED);
     }
 
     @Test
     void leaderServesIfBothReplicasHaveJustOpened() {
         CoreProbe leader = leaderOf(2);
+        leader.event(new Event.StandingChanged(Standing.PENDING));
+        own(leader, RIGHT);
+        leader.receive(2, new StateReport(TERM, OTHER_MACHINE, Standing.PENDING));
+
+        assertThat(leader.core.standing(id(1), 0)).isEqualTo(Standing.UNCOMPARED);
+        assertThat(leader.core.standing(id(2), 0)).isEqualTo(Standing.DIFFERS);
+    }
+
+    @Test
+    void onlyOneOfTwoIsToldThatItDiffersIfNeitherReportsAStanding() {
+        CoreProbe leader = leaderOf(2);
         own(leader, RIGHT);
         report(leader, 2, OTHER_MACHINE);
 
         assertThat(leader.core.standing(id(1), 0)).isEqualTo(Standing.DIFFERS);
-        assertThat(leader.core.standing(id(2), 0)).isEqualTo(Standing.DIFFERS);
-        assertThat(leader.core.standing(id(1), 0)).isEqualTo(Standing.CLEARED);
+        assertThat(leader.core.standing(id(2), 0)).isEqualTo(Standing.UNCOMPARED);
+        assertThat(leader.core.standing(id(1), 0)).isEqualTo(Standing.DIFFERS);
+    }
+
+    @Test
+    void replicaThatIsKnownToDifferConfirmsNoOneWithoutAMajority() {
+        CoreProbe leader = leaderOf(5);
+        leader.event(new Event.Disconnected(id(4).node()));
+        leader.event(new Event.Disconnected(id(5).node()));
+        own(leader, RIGHT);
+        leader.receive(2, new StateReport(TERM, OTHER_MACHINE, Standing.DIFFERS));
+        leader.receive(3, new StateReport(TERM, OTHER_MACHINE, Standing.PENDING));
+
+        assertThat(leader.core.standing(id(3), 0)).isEqualTo(Standing.DIFFERS);
+    }
+
+    @Test
+    void replicasThatDifferOnlyInANewPartAreHeldButNotHalted() {
+        CoreProbe leader = leaderOf(3);
+        own(leader, NO_MACHINE.withScheme(1, 5).withParts(Map.of(1L, 10L)));
+        report(leader, 2, NO_MACHINE.withScheme(2, 6).withParts(Map.of(1L, 10L, 2L, 20L)));
+        report(leader, 3, NO_MACHINE.withScheme(2, 7).withParts(Map.of(1L, 10L, 2L, 21L)));
+
+        assertThat(leader.sent(StateVerdict.class)).isEmpty();
+        assertThat(leader.core.standing(id(3), 0)).isEqualTo(Standing.DIFFERS);
+    }
+
+    @Test
+    void differingFollowerIgnoresARequestToCampaign() {
+        CoreProbe follower = followerOfTwo();
+        follower.event(new Event.StandingChanged(Standing.DIFFERS));
+
+        follower.receive(2, new TimeoutNow(TERM));
+
+        assertThat(follower.core.role()).isEqualTo(Role.FOLLOWER);
+    }
+
+    @Test
+    void followerThatAwaitsItsComparisonReportsNoPriority() {
+        CoreProbe follower = CoreProbe.follower(3, TERM, 1, 2);
+        follower.event(new Event.StandingChanged(Standing.PENDING));
+
+        follower.receive(2, new Heartbeat(TERM, 0, 0));
+
+        assertThat(follower.sentTo(2, HeartbeatReply.class))
+                .extracting(HeartbeatReply::priority)
+                .containsExactly(0);
     }
 
     @Test

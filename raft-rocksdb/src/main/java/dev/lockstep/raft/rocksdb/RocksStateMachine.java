@@ -12,6 +12,7 @@ import dev.lockstep.raft.spi.FormatChange;
 import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.ScheduledCommand;
+import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.Closeable;
 import java.io.IOException;
@@ -179,6 +180,20 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
     @Override
     public OptionalLong stateHash() {
         return OptionalLong.of(store.batch().hash());
+    }
+
+    /**
+     * Returns a hasher with which replicas compare the running hash soon after each write, or
+     * {@code null} if the subclass overrides {@link #stateHash}.
+     */
+    @Override
+    public @Nullable StateHasher stateHasher() {
+        try {
+            Class<?> hashing = getClass().getMethod("stateHash").getDeclaringClass();
+            return hashing.equals(RocksStateMachine.class) ? new RunningHasher(store) : null;
+        } catch (NoSuchMethodException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     @Override

@@ -11,7 +11,13 @@ public enum ComparisonKind {
     BY_TIME(Payload.of(1)),
 
     /** For a replica that has just opened. Versions before 0.5 take it for {@link #BY_TIME}. */
-    URGENT(Payload.of(2));
+    URGENT(Payload.of(2)),
+
+    /**
+     * Like {@link #BY_TIME}, for which versions before 0.6 take it, while the replicas' schemes may
+     * differ.
+     */
+    IN_PARTS(Payload.of(3));
 
     @SuppressWarnings("ImmutableEnumChecker") // a payload is immutable
     private final Payload payload;
@@ -25,6 +31,16 @@ public enum ComparisonKind {
     }
 
     public static ComparisonKind of(Payload payload) {
-        return payload.size() == 0 ? BY_INDEX : payload.equals(URGENT.payload) ? URGENT : BY_TIME;
+        for (ComparisonKind kind : values()) {
+            if (kind.payload.equals(payload)) {
+                return kind;
+            }
+        }
+        return BY_TIME;
+    }
+
+    /** Returns whether state hashers also hash the parts of their states. */
+    public boolean hasParts() {
+        return this == URGENT || this == IN_PARTS;
     }
 }

@@ -61,7 +61,7 @@ public final class DivergenceGuard {
 
     private @Nullable StateHash counterpartOf(StateHash other) {
         for (StateHash hash : own) {
-            if (hash.index() == other.index() && hash.scheme() == other.scheme()) {
+            if (hash.index() == other.index()) {
                 return hash;
             }
         }
@@ -91,19 +91,15 @@ public final class DivergenceGuard {
                             Fault.Code.STATE_DIVERGED,
                             evidence
                                     + "The logs are the same but the states differ: the state "
-                                    + "machine is not deterministic, this host runs a release "
-                                    + "that changes a command's effect (roll it back first), "
-                                    + "or memory was corrupted. "
-                                    + "Or the states are equal, and this host's release "
-                                    + "computes stateHash differently: such a release must "
-                                    + "raise stateHashVersion (or its StateHasher's scheme), "
-                                    + "or be deployed with compare-state-on-open=false. Roll "
-                                    + "back or correct the release before the reset. "
-                                    + "This replica has stopped because its results may be "
-                                    + "wrong. Its log is intact, but a recent snapshot may "
-                                    + "contain the difference and would be restored on "
-                                    + "reopening. Copy its directory as evidence, then run "
-                                    + "'lockstep reset NODE --group GROUP'.");
+                                    + "machine is not deterministic, a release has changed a "
+                                    + "command's effect, or memory was corrupted. A release that "
+                                    + "only computes stateHash differently must raise "
+                                    + "stateHashVersion, or be deployed with "
+                                    + "compare-state-on-open=false. This replica has stopped. It "
+                                    + "may still be the right one, if the majority runs a faulty "
+                                    + "release, so copy its directory and find out with Replay. "
+                                    + "Only if the majority is right, correct this host's release "
+                                    + "and run 'lockstep reset NODE --group GROUP'.");
         };
     }
 }

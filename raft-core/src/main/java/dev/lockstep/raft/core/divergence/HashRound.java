@@ -1,22 +1,26 @@
 package dev.lockstep.raft.core.divergence;
 
 import dev.lockstep.raft.core.event.Effect.StatesCompared.Outcome;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.model.StateHash.Part;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The hashes of one scheme that the replicas have reported for one index. */
+/** The hashes that the replicas have reported for one index. */
 final class HashRound {
     final long index;
 
     private final TreeMap<ReplicaId, StateHash> reports = new TreeMap<>();
+    private final TreeMap<ReplicaId, Standing> standings = new TreeMap<>();
 
     /** What was last announced, or null. */
     @Nullable Outcome outcome;
@@ -28,12 +32,18 @@ final class HashRound {
         this.index = index;
     }
 
-    void add(ReplicaId from, StateHash hash) {
+    void add(ReplicaId from, StateHash hash, Standing standing) {
         reports.put(from, hash);
+        standings.put(from, standing);
     }
 
     @Nullable StateHash of(ReplicaId replica) {
         return reports.get(replica);
+    }
+
+    /** Returns the standing that a replica has reported with its hash. */
+    Standing standingOf(ReplicaId replica) {
+        return Objects.requireNonNull(standings.get(replica));
     }
 
     /** Returns the replicas that have reported, in order. */
@@ -49,11 +59,29 @@ final class HashRound {
         if (one.log() != other.log()) {
             return Part.LOG;
         }
+        return areComparable(one, other) && !haveEqualMachines(one, other) ? Part.MACHINE : null;
+    }
+
+    /** Returns whether both cover a state machine, with one scheme or in some of the same parts. */
+    static boolean areComparable(StateHash one, StateHash other) {
         return hasMachine(one)
-                        && hasMachine(other)
-                        && Part.MACHINE.of(one) != Part.MACHINE.of(other)
-                ? Part.MACHINE
-                : null;
+                && hasMachine(other)
+                && (one.scheme() == other.scheme()
+                        || commonParts(one, other).findAny().isPresent());
+    }
+
+    private static boolean haveEqualMachines(StateHash one, StateHash other) {
+        return one.scheme() == other.scheme()
+                ? Part.MACHINE.of(one) == Part.MACHINE.of(other)
+                : commonParts(one, other)
+                        .allMatch(
+                                key ->
+                                        Objects.equals(
+                                                one.parts().get(key), other.parts().get(key)));
+    }
+
+    private static Stream<Long> commonParts(StateHash one, StateHash other) {
+        return one.parts().keySet().stream().filter(other.parts()::containsKey);
     }
 
     static boolean hasMachine(StateHash hash) {
@@ -62,31 +90,53 @@ final class HashRound {
 
     /** Returns whether any two of the selected replicas differ. */
     boolean differ(Predicate<ReplicaId> selected) {
+        return firstDiffering(selected) != null;
+    }
+
+    /** Returns the first hash of the selected replicas that differs from another one, or null. */
+    @Nullable StateHash firstDiffering(Predicate<ReplicaId> selected) {
         List<StateHash> hashes =
                 reports.keySet().stream().filter(selected).map(reports::get).toList();
         return hashes.stream()
-                .anyMatch(one -> hashes.stream().anyMatch(other -> difference(one, other) != null));
+                .filter(one -> hashes.stream().anyMatch(other -> difference(one, other) != null))
+                .findFirst()
+                .orElse(null);
     }
 
     boolean sessionsDiffer() {
-        return reports.values().stream().mapToLong(Part.SESSIONS::of).distinct().count() > 1;
+        return unschemed().mapToLong(Part.SESSIONS::of).distinct().count() > 1;
     }
 
-    /** Returns the hash of a majority of the full voters that agrees up to a part, or null. */
-    @Nullable StateHash majority(Membership membership, Part part) {
-        for (StateHash candidate : reports.values()) {
-            Predicate<StateHash> agrees =
-                    hash ->
-                            hash.log() == candidate.log()
-                                    && part.isIn(hash)
-                                    && part.of(hash) == part.of(candidate);
-            if (part.isIn(candidate)
-                    && isMajority(membership.voters(), agrees)
-                    && (!membership.isJoint() || isMajority(membership.outgoing(), agrees))) {
-                return candidate;
-            }
-        }
-        return null;
+    private Stream<StateHash> unschemed() {
+        return reports.values().stream().filter(hash -> hash.scheme() == 0);
+    }
+
+    /** Returns how many different schemes other than 0 have been reported. */
+    long schemes() {
+        return reports.values().stream()
+                .mapToLong(StateHash::scheme)
+                .filter(scheme -> scheme != 0)
+                .distinct()
+                .count();
+    }
+
+    /** Returns the hashes with which a majority of the full voters agrees up to a part. */
+    List<StateHash> majorities(Membership membership, Part part) {
+        return reports.values().stream()
+                .filter(
+                        candidate -> {
+                            Predicate<StateHash> agrees = hash -> agree(hash, candidate, part);
+                            return isMajority(membership.voters(), agrees)
+                                    && (!membership.isJoint()
+                                            || isMajority(membership.outgoing(), agrees));
+                        })
+                .toList();
+    }
+
+    private static boolean agree(StateHash one, StateHash other, Part part) {
+        return part == Part.LOG
+                ? one.log() == other.log()
+                : areComparable(one, other) && difference(one, other) == null;
     }
 
     /** Witnesses have no state and are not counted. */

@@ -6,8 +6,10 @@ import dev.lockstep.raft.core.log.Configurations;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.progress.ProgressTracker;
 import dev.lockstep.raft.core.state.Environment;
+import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.TermState;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.message.StateVerdict;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.ReplicaId;
@@ -30,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * Compares the replicas' state hashes on the leader, at the latest comparison indexes. A replica
  * that differs from a majority of the full voters receives a verdict, on which it halts, but only
  * if a quorum remains without it. Any other difference is only reported. The leader's hash counts
- * like any other. Hashes of different schemes are never compared.
+ * like any other. Hashes of different schemes are compared in the parts that both have.
  *
  * <p>A replica obeys only a verdict of its current term. One that has responded in this term can
  * therefore be halted by this leader alone, so verdicts of several leaders never add up to a
@@ -42,18 +44,19 @@ public final class StateComparison {
     private final Environment env;
     private final TermState terms;
     private final Outbox outbox;
+    private final Health health;
     private final Configurations configurations;
     private final ProgressTracker followers;
     private final DivergenceGuard divergence;
 
-    /** The latest rounds by scheme and index. */
-    private final Map<Long, TreeMap<Long, HashRound>> schemes = new TreeMap<>();
+    /** The latest rounds by index. */
+    private final TreeMap<Long, HashRound> rounds = new TreeMap<>();
 
     /** The replicas that have been sent a verdict, and so may halt at any time. */
     private final Set<ReplicaId> convicted = new TreeSet<>();
 
-    /** The replicas that have asked for their {@link #standing}, and are not cleared yet. */
-    private final Set<ReplicaId> asking = new TreeSet<>();
+    /** The last answer to each replica that has asked for its standing and may not serve. */
+    private final Map<ReplicaId, Standing> answers = new TreeMap<>();
 
     private boolean hasReportedResults;
 
@@ -61,34 +64,45 @@ public final class StateComparison {
             Environment env,
             TermState terms,
             Outbox outbox,
+            Health health,
             Configurations configurations,
             ProgressTracker followers,
             DivergenceGuard divergence) {
         this.env = env;
         this.terms = terms;
         this.outbox = outbox;
+        this.health = health;
         this.configurations = configurations;
         this.followers = followers;
         this.divergence = divergence;
     }
 
     /** Records a member's hash; ignores non-members. */
-    public void report(ReplicaId from, StateHash hash) {
+    public void report(ReplicaId from, StateHash hash, Standing standing) {
         if (!configurations.membership().contains(from)) {
             return;
         }
-        TreeMap<Long, HashRound> rounds =
-                schemes.computeIfAbsent(hash.scheme(), scheme -> new TreeMap<>());
         HashRound round = rounds.computeIfAbsent(hash.index(), HashRound::new);
-        round.add(from, hash);
-        if (rounds.size() > KEPT) {
-            rounds.pollFirstEntry(); // possibly the new one, if the replica lags
+        round.add(from, hash, standing);
+        // Frequent comparisons of the log must not displace a slow one of the state.
+        List<HashRound> alike =
+                rounds.values().stream()
+                        .filter(each -> (each.schemes() == 0) == (round.schemes() == 0))
+                        .toList();
+        if (alike.size() > KEPT) {
+            rounds.remove(alike.get(0).index); // possibly the new one, if the replica lags
         }
-        if (round.differ(any -> true)) {
-            judge(round, rounds.tailMap(hash.index(), false).values());
-        } else if (silentVoters(round).isEmpty()) {
+        StateHash differing = round.firstDiffering(any -> true);
+        if (differing != null) {
+            judge(round, differing);
+        } else if (silentVoters(round, hash).isEmpty()) {
             agree(round, hash);
         }
+    }
+
+    /** Returns whether the replicas' schemes have differed lately, or are not known yet. */
+    public boolean needsParts() {
+        return rounds.isEmpty() || rounds.values().stream().anyMatch(each -> each.schemes() > 1);
     }
 
     private void agree(HashRound round, StateHash any) {
@@ -101,7 +115,8 @@ public final class StateComparison {
         }
     }
 
-    private void judge(HashRound round, Collection<HashRound> later) {
+    private void judge(HashRound round, StateHash differing) {
+        Collection<HashRound> later = rounds.tailMap(round.index, false).values();
         Map<ReplicaId, StateVerdict> verdicts = new TreeMap<>();
         List<ReplicaId> needed = new ArrayList<>();
         for (ReplicaId replica : round.replicas()) {
@@ -121,7 +136,7 @@ public final class StateComparison {
                 needed.add(replica);
             }
         }
-        List<ReplicaId> silent = silentVoters(round);
+        List<ReplicaId> silent = silentVoters(round, differing);
         if (!needed.isEmpty()) {
             announce(round, Outcome.NEEDED_FOR_QUORUM, needed);
         } else if (!verdicts.isEmpty()) {
@@ -141,8 +156,17 @@ public final class StateComparison {
     private @Nullable StateVerdict verdictOn(ReplicaId replica, HashRound round) {
         StateHash own = round.of(replica);
         for (Part part : List.of(Part.LOG, Part.MACHINE)) {
-            StateHash agreed = round.majority(configurations.membership(), part);
-            if (own != null && agreed != null && HashRound.difference(own, agreed) == part) {
+            List<StateHash> majorities = round.majorities(configurations.membership(), part);
+            if (own == null || majorities.contains(own)) {
+                continue;
+            }
+            // Versions before 0.6 obey only a verdict of their own scheme.
+            StateHash agreed =
+                    majorities.stream()
+                            .filter(each -> HashRound.difference(own, each) == part)
+                            .max(Comparator.comparing(each -> each.scheme() == own.scheme()))
+                            .orElse(null);
+            if (agreed != null) {
                 return new StateVerdict(terms.current(), part, agreed);
             }
         }
@@ -151,11 +175,11 @@ public final class StateComparison {
 
     private boolean isInMajority(ReplicaId replica, HashRound round) {
         StateHash own = round.of(replica);
-        StateHash agreed = round.majority(configurations.membership(), Part.MACHINE);
+        List<StateHash> majorities = round.majorities(configurations.membership(), Part.MACHINE);
+        // Two replicas that differ in a new part can each agree with an earlier release.
         return own != null
-                && agreed != null
-                && HashRound.hasMachine(own)
-                && HashRound.difference(own, agreed) == null;
+                && majorities.contains(own)
+                && majorities.stream().allMatch(each -> HashRound.difference(own, each) == null);
     }
 
     /** Returns whether the other running voters are a quorum, with a full replica to lead it. */
@@ -184,10 +208,18 @@ public final class StateComparison {
                 .filter(member -> membership.isVoter(member) && !member.isWitness());
     }
 
-    private List<ReplicaId> silentVoters(HashRound round) {
+    /** Returns the voters that have reported nothing to compare with a hash. */
+    private List<ReplicaId> silentVoters(HashRound round, StateHash hash) {
         return fullVoters()
-                .filter(voter -> round.of(voter) == null && !convicted.contains(voter))
+                .filter(voter -> !isComparable(round.of(voter), hash) && !convicted.contains(voter))
                 .toList();
+    }
+
+    private static boolean isComparable(@Nullable StateHash one, StateHash other) {
+        return one != null
+                && (one.scheme() == other.scheme()
+                        || one.log() != other.log()
+                        || HashRound.areComparable(one, other));
     }
 
     private void announce(HashRound round, Outcome outcome, List<ReplicaId> replicas) {
@@ -209,25 +241,36 @@ public final class StateComparison {
 
     /** Returns what the latest conclusive comparison after an index says about a replica. */
     public Standing standing(ReplicaId replica, long afterIndex) {
-        boolean hasOthers =
-                configurations.membership().contains(replica)
-                        && fullVoters()
-                                .anyMatch(voter -> !voter.equals(replica) && isRunning(voter));
-        Standing standing =
-                !hasOthers
-                        ? Standing.CLEARED
-                        : rounds().filter(each -> each.index > afterIndex)
-                                .sorted(Comparator.comparingLong(each -> -each.index))
-                                .map(each -> standing(replica, each))
-                                .filter(each -> each != Standing.PENDING)
-                                .findFirst()
-                                .orElse(Standing.PENDING);
-        if (standing == Standing.CLEARED) {
-            asking.remove(replica);
-        } else {
-            asking.add(replica);
+        answers.putIfAbsent(replica, Standing.PENDING);
+        Standing standing = evaluate(replica, afterIndex);
+        if (standing == Standing.DIFFERS) {
+            answers.put(replica, standing);
+        } else if (standing != Standing.PENDING) {
+            answers.remove(replica);
         }
         return standing;
+    }
+
+    /** The replica may have restarted, and then asks again if it has to. */
+    public void onConnected(ReplicaId replica) {
+        answers.remove(replica);
+    }
+
+    private Standing evaluate(ReplicaId replica, long afterIndex) {
+        List<ReplicaId> others = fullVoters().filter(voter -> !voter.equals(replica)).toList();
+        if (others.isEmpty()) {
+            // Replacing the other voter's lost disk does not show that this state is right.
+            return health.differs() ? Standing.UNCOMPARED : Standing.CLEARED;
+        }
+        if (!configurations.membership().contains(replica)
+                || others.stream().noneMatch(this::isRunning)) {
+            return Standing.UNCOMPARED;
+        }
+        return rounds.tailMap(afterIndex, false).descendingMap().values().stream()
+                .map(each -> standing(replica, each))
+                .filter(each -> each != Standing.PENDING)
+                .findFirst()
+                .orElse(Standing.PENDING);
     }
 
     private Standing standing(ReplicaId replica, HashRound round) {
@@ -241,24 +284,48 @@ public final class StateComparison {
         if (verdictOn(replica, round) != null) {
             return Standing.DIFFERS;
         }
-        if (fullVoters().anyMatch(voter -> isRunning(voter) && !hasReported(voter, round))) {
+        if (fullVoters().anyMatch(voter -> isRunning(voter) && round.of(voter) == null)) {
             return Standing.PENDING;
         }
-        Predicate<ReplicaId> isOther = each -> !each.equals(replica);
-        boolean standsOut = round.differ(any -> true) && !round.differ(isOther);
-        // Of two that have both just opened, neither is known to be right, and one must serve.
-        boolean winsTie =
-                replica.equals(env.self())
-                        && round.replicas().stream().filter(isOther).allMatch(asking::contains);
-        return standsOut && !winsTie ? Standing.DIFFERS : Standing.CLEARED;
+        return standingWithoutMajority(replica, own, round);
     }
 
-    /** Returns whether a replica has reported a hash of any scheme at the round's index. */
-    private boolean hasReported(ReplicaId replica, HashRound round) {
-        return rounds().anyMatch(each -> each.index == round.index && each.of(replica) != null);
+    /** Compares a replica with the other voters, except those that are known to differ. */
+    private Standing standingWithoutMajority(ReplicaId replica, StateHash own, HashRound round) {
+        List<ReplicaId> peers = new ArrayList<>();
+        List<ReplicaId> rivals = new ArrayList<>();
+        for (ReplicaId voter : fullVoters().toList()) {
+            StateHash hash = round.of(voter);
+            if (hash == null || voter.equals(replica) || trust(voter, round) == Standing.DIFFERS) {
+                continue;
+            }
+            if (HashRound.difference(own, hash) != null) {
+                rivals.add(voter);
+                peers.add(voter);
+            } else if (HashRound.areComparable(own, hash)) {
+                peers.add(voter);
+            }
+        }
+        if (peers.isEmpty() || round.differ(peers::contains)) {
+            return Standing.UNCOMPARED;
+        }
+        if (rivals.isEmpty()) {
+            return Standing.CLEARED;
+        }
+        // Of two that are equally trusted, neither is known to be right, and the leader serves.
+        int tie = replica.equals(env.self()) ? 1 : 0;
+        Standing trust = trust(replica, round);
+        return rivals.stream().anyMatch(rival -> trust(rival, round).compareTo(trust) >= tie)
+                ? Standing.DIFFERS
+                : Standing.UNCOMPARED;
     }
 
-    private Stream<HashRound> rounds() {
-        return schemes.values().stream().flatMap(each -> each.values().stream());
+    /** An answer may not have reached the replica yet, and 0.5 reports no standing. */
+    private Standing trust(ReplicaId replica, HashRound round) {
+        Standing reported = round.standingOf(replica);
+        Standing answer = answers.get(replica);
+        return answer == Standing.DIFFERS || (answer != null && reported == Standing.CLEARED)
+                ? answer
+                : reported;
     }
 }

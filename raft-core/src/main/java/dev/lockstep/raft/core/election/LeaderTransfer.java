@@ -76,7 +76,13 @@ public final class LeaderTransfer {
     }
 
     /** Explains why there is no eligible target. */
-    public static String noTarget(Membership membership, @Nullable NodeId wanted) {
+    public static String noTarget(
+            Membership membership, Iterable<Progress> followers, @Nullable NodeId wanted) {
+        for (Progress follower : followers) {
+            if (follower.differs() && (wanted == null || follower.replica.node().equals(wanted))) {
+                return follower.replica + " has a state that differs from the other replicas'";
+            }
+        }
         ReplicaId member = wanted == null ? null : membership.on(wanted);
         if (member != null && member.isWitness()) {
             return member + " is a witness, which never leads";
@@ -108,7 +114,12 @@ public final class LeaderTransfer {
                 commits.committed() == log.lastIndex() || env.now() - startedNanos >= timeout / 4;
         boolean settled = (committed && !changePending) || health.stalledNanos() >= timeout;
         // A target that is being probed may have restarted since it last reported its health.
-        asked = settled && !waiting && !target.isProbing() && target.match() == log.lastIndex();
+        asked =
+                settled
+                        && !waiting
+                        && !target.differs()
+                        && !target.isProbing()
+                        && target.match() == log.lastIndex();
         return asked;
     }
 

@@ -2,6 +2,7 @@ package dev.lockstep.raft.core.event;
 
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.LogPosition;
@@ -167,6 +168,9 @@ public sealed interface Event {
 
     /** The state machine applied a comparison entry and computed this hash. */
     record Hashed(StateHash hash) implements Event {}
+
+    /** This replica has another standing. Initially it is cleared. */
+    record StandingChanged(Standing standing) implements Event {}
 
     /** The host's free-space status for the log changed. Initially there is enough. */
     record SpaceChanged(LogRoom space) implements Event {}

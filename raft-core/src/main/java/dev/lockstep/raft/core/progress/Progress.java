@@ -83,6 +83,7 @@ public final class Progress {
 
     private long stalledMillis;
     private boolean drained;
+    private boolean differs;
     private int priority;
 
     /** When the follower's lease promise expires, on the leader's clock. */
@@ -296,7 +297,13 @@ public final class Progress {
 
     public void health(long millis) {
         drained = millis == Health.DRAINED_MILLIS;
-        stalledMillis = drained ? 0 : millis;
+        differs = millis == Health.DIFFERS_MILLIS;
+        stalledMillis = drained || differs ? 0 : millis;
+    }
+
+    /** Returns whether the follower has reported that its state failed a comparison. */
+    public boolean differs() {
+        return differs;
     }
 
     public boolean isDrained() {

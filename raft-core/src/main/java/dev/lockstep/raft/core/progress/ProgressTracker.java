@@ -184,6 +184,7 @@ public final class ProgressTracker implements Iterable<Progress> {
     public boolean canLead(Progress follower) {
         return configurations.membership().voters().contains(follower.replica)
                 && !follower.replica.isWitness()
+                && !follower.differs()
                 && env.isReachable(follower.replica.node())
                 && env.now() - follower.heardNanos() < env.electionTimeoutNanos();
     }

@@ -19,6 +19,7 @@ import dev.lockstep.raft.message.RequestReadIndex;
 import dev.lockstep.raft.message.RequestSleep;
 import dev.lockstep.raft.message.Resignation;
 import dev.lockstep.raft.message.SleepReply;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.message.StateReport;
 import dev.lockstep.raft.message.StateVerdict;
 import dev.lockstep.raft.message.TimeoutNow;
@@ -208,7 +209,7 @@ public final class Follower extends RoleState {
             forgetLeader(); // a silent leader cannot help with the repair
             return; // a leader could not replicate entries that it cannot read
         }
-        if (yieldsWhileRestoring()) {
+        if (yieldsToOthers()) {
             timer.postpone(state.env.now() + state.env.heartbeatNanos()); // the restore may end
             forgetLeader();
             return;
@@ -230,8 +231,8 @@ public final class Follower extends RoleState {
      * Returns whether to leave the election to voters that can serve. The wait outlasts their
      * timers, and then ends, because no other voter may be able to win.
      */
-    private boolean yieldsWhileRestoring() {
-        if (!state.health.readiness.isRestoring()
+    private boolean yieldsToOthers() {
+        if (!(state.health.readiness.isRestoring() || state.health.differs())
                 || state.configurations.membership().voters().size() <= 1) {
             return false;
         }
@@ -309,7 +310,7 @@ public final class Follower extends RoleState {
             boolean mayLead =
                     state.configurations.membership().isVoter(state.env.self())
                             && !state.env.self().isWitness();
-            if (mayLead && !state.corrupt.exist()) {
+            if (mayLead && !state.corrupt.exist() && !state.health.differs()) {
                 Candidate.startElection(state, roles, true);
             }
         } else if (message instanceof Resignation) {
@@ -380,7 +381,14 @@ public final class Follower extends RoleState {
                         heartbeat.round(),
                         freed ? 0 : state.promises.give(),
                         state.health.reportedStallMillis(),
-                        state.env.options().electionPriority()));
+                        priority()));
+    }
+
+    /** Neither priority nor balancing may choose a replica whose state may be found to differ. */
+    private int priority() {
+        return state.health.standing() == Standing.PENDING && state.log.commands().hasSeen()
+                ? 0
+                : state.env.options().electionPriority();
     }
 
     // ---- quiescence ----
@@ -501,7 +509,8 @@ public final class Follower extends RoleState {
     public void onStateHash(StateHash hash) {
         ReplicaId leader = state.knownLeader.replica();
         if (leader != null) {
-            state.outbox.send(leader, new StateReport(state.terms.current(), hash));
+            state.outbox.send(
+                    leader, new StateReport(state.terms.current(), hash, state.health.standing()));
         }
     }
 

@@ -1,7 +1,6 @@
 package dev.lockstep.raft.core.role;
 
 import dev.lockstep.raft.core.divergence.ComparisonKind;
-import dev.lockstep.raft.core.divergence.Standing;
 import dev.lockstep.raft.core.divergence.StateComparison;
 import dev.lockstep.raft.core.election.LeaderTransfer;
 import dev.lockstep.raft.core.election.LeaderTransferPolicy;
@@ -34,6 +33,7 @@ import dev.lockstep.raft.message.ReachProbe;
 import dev.lockstep.raft.message.RequestReadIndex;
 import dev.lockstep.raft.message.RequestSleep;
 import dev.lockstep.raft.message.SleepReply;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.message.StateReport;
 import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.model.Entry;
@@ -417,7 +417,8 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         Successors successors = new Successors(state.env, followers);
         Progress best = successors.best(target);
         if (best == null) {
-            String reason = LeaderTransfer.noTarget(state.configurations.membership(), target);
+            String reason =
+                    LeaderTransfer.noTarget(state.configurations.membership(), followers, target);
             state.outbox.add(
                     new Effect.TransferAborted(
                             id, reason + "; " + state.env.self() + " remains the leader"));
@@ -500,13 +501,18 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         return (transfer != null && !transfer.isWaiting()) || reconfiguration.isRetiring();
     }
 
+    /** A leader whose state differs takes no commands, because their results would be its own. */
+    public boolean appendsProposals() {
+        return !defersProposals() && !state.health.differs();
+    }
+
     /**
      * Appends a proposal and returns null, or returns why not.
      *
      * @param isUrgent whether it is a keep-alive, which may exceed the limits slightly
      */
     public @Nullable Refusal propose(EntryKind kind, Payload payload, boolean isUrgent) {
-        if (defersProposals()) {
+        if (!appendsProposals()) {
             return Refusal.NO_LEADER; // it is retried at the successor, or here if that fails
         }
         if (state.disk.isFull()) {
@@ -547,7 +553,9 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     @Override
     public void onCompareStates() {
         if (!defersProposals() && canCompare()) {
-            append(EntryKind.COMPARE_STATE, ComparisonKind.BY_TIME.payload());
+            ComparisonKind kind =
+                    comparison().needsParts() ? ComparisonKind.IN_PARTS : ComparisonKind.BY_TIME;
+            append(EntryKind.COMPARE_STATE, kind.payload());
         }
     }
 
@@ -568,12 +576,12 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     /** Returns what the comparisons after an index say about a replica that has just opened. */
     public Standing standing(ReplicaId replica, long afterIndex) {
         Standing standing = comparison().standing(replica, afterIndex);
-        return standing == Standing.PENDING && !canCompare() ? Standing.CLEARED : standing;
+        return standing == Standing.PENDING && !canCompare() ? Standing.UNCOMPARED : standing;
     }
 
     @Override
     public void onStateHash(StateHash hash) {
-        comparison().report(state.env.self(), hash);
+        comparison().report(state.env.self(), hash, state.health.standing());
     }
 
     /** Created on first use, to keep idle groups small. */
@@ -584,6 +592,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
                             state.env,
                             state.terms,
                             state.outbox,
+                            state.health,
                             state.configurations,
                             followers,
                             state.divergence());
@@ -598,7 +607,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         if (message instanceof ForwardProposal) {
             noteClient(from);
         } else if (message instanceof StateReport report) {
-            comparison().report(from, report.hash());
+            comparison().report(from, report.hash(), report.standing());
         } else if (message instanceof RequestReadIndex request) {
             noteClient(from);
             onRead(new Ticket(from, request.id()), request.byLease());
@@ -692,6 +701,9 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
             if (follower.replica.node().equals(peer)) {
                 follower.connected();
                 transferPolicy.onConnected(follower);
+                if (comparison != null) {
+                    comparison.onConnected(follower.replica);
+                }
             }
         }
     }

@@ -70,6 +70,7 @@ final class CopyPolicy {
             for (Progress other : others) {
                 if (other != follower
                         && !other.replica.isWitness()
+                        && !other.differs()
                         && other.match() >= base
                         && env.now() - other.heardNanos() < env.electionTimeoutNanos()
                         && !skipped.contains(other.replica)) {

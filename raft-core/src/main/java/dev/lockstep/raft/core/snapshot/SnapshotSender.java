@@ -79,6 +79,7 @@ public final class SnapshotSender {
             for (Progress other : others) {
                 if (other != follower
                         && !other.replica.isWitness()
+                        && !other.differs()
                         && other.match() >= snapshots.newestIndex()
                         && env.now() - other.heardNanos() < timeoutNanos) {
                     return other.replica;

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.core.state;
 
+import dev.lockstep.raft.message.Standing;
+
 /**
  * Tracks stalls of this replica's disk and state machine. A heartbeat proves only that a thread is
  * running, so every response also reports the current stall. A full disk counts as stalled for at
@@ -12,6 +14,9 @@ public final class Health {
      */
     public static final long DRAINED_MILLIS = Integer.MAX_VALUE;
 
+    /** The stall that a replica reports while its state differs, so that it is no successor. */
+    public static final long DIFFERS_MILLIS = DRAINED_MILLIS - 1;
+
     private static final long NANOS_PER_MILLI = 1_000_000;
     private static final int WITHOUT_SNAPSHOT_TIMEOUTS = 10;
     private static final long NOT_FULL = Long.MIN_VALUE;
@@ -23,6 +28,7 @@ public final class Health {
     private long withoutSnapshotUntilNanos = Long.MIN_VALUE;
 
     private boolean draining;
+    private Standing standing = Standing.CLEARED;
 
     public final TransferBackoff transfers;
     public final DiskMonitor disk;
@@ -63,6 +69,7 @@ public final class Health {
     /** Returns whether the disk is full, but nothing keeps this replica from serving reads. */
     public boolean servesOnlyReads() {
         return fullSinceNanos != NOT_FULL
+                && !differs()
                 && !fullDiskLag.isLagging()
                 && Math.max(machine.nanos(env.now()), readiness.delayNanos())
                         < env.electionTimeoutNanos();
@@ -77,6 +84,21 @@ public final class Health {
         return draining;
     }
 
+    public Standing standing() {
+        return standing;
+    }
+
+    public void standing(Standing now) {
+        standing = now;
+    }
+
+    /**
+     * Returns whether the state has failed a comparison. As a leader, it then counts as stalled.
+     */
+    public boolean differs() {
+        return standing == Standing.DIFFERS;
+    }
+
     /** Returns the stall to report in a heartbeat response. */
     public long reportedStallMillis() {
         return reported(stalledMillis());
@@ -84,7 +106,7 @@ public final class Health {
 
     private long reported(long millis) {
         boolean healthy = millis * NANOS_PER_MILLI < env.electionTimeoutNanos() / 2;
-        return draining && healthy ? DRAINED_MILLIS : millis;
+        return differs() ? DIFFERS_MILLIS : draining && healthy ? DRAINED_MILLIS : millis;
     }
 
     public long stalledNanos() {
@@ -109,7 +131,8 @@ public final class Health {
                 fullSinceNanos == NOT_FULL
                         ? 0
                         : Math.max(env.electionTimeoutNanos(), env.now() - fullSinceNanos);
-        long lost = env.now() < withoutSnapshotUntilNanos ? env.electionTimeoutNanos() : 0;
+        boolean isUnfit = differs() || env.now() < withoutSnapshotUntilNanos;
+        long lost = isUnfit ? env.electionTimeoutNanos() : 0;
         return Math.max(Math.max(full, lost), machine.nanos(env.now()));
     }
 

@@ -57,9 +57,6 @@ public final class Applier {
     /** An entry, or a run, is fast below this time. */
     private static final long FAST_NANOS = 50_000;
 
-    /** Keeps the schemes of versions apart from those of hashers. It never changes. */
-    private static final long VERSION_SCHEME = 0x6861_7368L << 32;
-
     private final GroupId group;
     private final GroupLogger log;
     private final StateMachine machine;
@@ -185,6 +182,11 @@ public final class Applier {
     /** Sets whether a replica that opens gets this one's hash. Called before the first entry. */
     public void compareOnOpen(boolean compares) {
         comparesOnOpen = compares;
+    }
+
+    /** Returns whether the state machine's hasher has a scheme of its own. Thread-safe. */
+    public boolean hasHashScheme() {
+        return hashing != null && hashing.hasScheme();
     }
 
     /** Returns what runs the state machine's hasher, or null if it has none. */
@@ -339,7 +341,7 @@ public final class Applier {
                 longStepStarted();
                 ComparisonKind kind = ComparisonKind.of(entry.payload());
                 if (hashing != null && kind != ComparisonKind.BY_INDEX) {
-                    hashing.request(kind == ComparisonKind.URGENT);
+                    hashing.request(kind);
                 } else if (kind == ComparisonKind.URGENT && !comparesOnOpen) {
                     listener.hashed(state.hash(OptionalLong.empty()));
                 } else {
@@ -359,14 +361,17 @@ public final class Applier {
         return result;
     }
 
-    /** Reports a hash with a version under a scheme, which hosts of 0.4 and 0.5 keep apart too. */
     private StateHash versionedHash() {
         OptionalLong hash = machine.stateHash();
-        long version = hash.isPresent() ? machine.stateHashVersion().orElse(0) : 0;
-        return version == 0
-                ? state.hash(hash)
-                : state.hash(OptionalLong.empty())
-                        .withScheme(VERSION_SCHEME + version, hash.getAsLong());
+        StateHash library = state.hash(OptionalLong.empty());
+        return hash.isEmpty()
+                ? library
+                : StateHashing.withMachine(library, 0, hashVersion(), hash.getAsLong());
+    }
+
+    /** Returns the state machine's hash version. Called on the apply queue. */
+    long hashVersion() {
+        return machine.stateHashVersion().orElse(0);
     }
 
     private Payload runMachine(Batch batch, Entry entry, Payload command) {
@@ -593,18 +598,30 @@ public final class Applier {
                 });
     }
 
-    /** Tells {@code then}, on the apply thread, whether the state machine offers a hash. */
-    public void offersHash(Consumer<Boolean> then) {
-        afterAll(() -> then.accept(isRunning() && (hashing != null || hasStateHash())));
+    /** Whether a state machine offers a hash. */
+    public enum HashOffer {
+        OFFERED,
+        NONE,
+        THROWS
     }
 
-    private boolean hasStateHash() {
+    /** Tells {@code then}, on the apply thread, about the hash, unless the applier has stopped. */
+    public void offersHash(Consumer<HashOffer> then) {
+        afterAll(
+                () -> {
+                    if (isRunning()) {
+                        then.accept(hashing != null ? HashOffer.OFFERED : tryStateHash());
+                    }
+                });
+    }
+
+    private HashOffer tryStateHash() {
         longStepStarted();
         try {
-            return machine.stateHash().isPresent();
+            return machine.stateHash().isPresent() ? HashOffer.OFFERED : HashOffer.NONE;
         } catch (Throwable e) { // as with a query, no state has changed
             JvmErrors.rethrowOutOfMemory(e);
-            return false;
+            return HashOffer.THROWS;
         }
     }
 

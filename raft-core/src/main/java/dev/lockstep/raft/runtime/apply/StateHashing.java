@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.apply;
 
+import dev.lockstep.raft.core.divergence.ComparisonKind;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.GroupTasks;
@@ -7,11 +8,16 @@ import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.StateHasher;
+import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -29,6 +35,9 @@ public final class StateHashing {
 
     /** More than for snapshots, because a busy group that must wait misses its comparison. */
     public static final int MAX_CAPTURES = 8;
+
+    /** Keeps the schemes of versions apart from those of hashers. It never changes. */
+    private static final long VERSION_SCHEME = 0x6861_7368L << 32;
 
     private final StateHasher hasher;
     private final Applier applier;
@@ -57,7 +66,7 @@ public final class StateHashing {
     /** The index of the request that waits, or 0. */
     private long postponedIndex;
 
-    private boolean isPostponedUrgent;
+    private ComparisonKind postponedKind = ComparisonKind.BY_TIME;
 
     /** The turn that the waiting request has asked for. */
     private CaptureTurns.@Nullable Turn nextTurn;
@@ -94,6 +103,10 @@ public final class StateHashing {
         this.hashed = hashed;
     }
 
+    boolean hasScheme() {
+        return hasher.scheme() != 0;
+    }
+
     /** Returns whether a request would have to wait for an earlier one. Thread-safe. */
     public boolean isBusy() {
         return busy || awaitsBudget;
@@ -126,9 +139,10 @@ public final class StateHashing {
     }
 
     /** Hashes the current state, log and sessions. The sessions count against the budget too. */
-    void request(boolean isUrgent) {
+    void request(ComparisonKind kind) {
+        boolean isUrgent = kind == ComparisonKind.URGENT;
         postponedIndex = applier.state().index();
-        isPostponedUrgent = isUrgent;
+        postponedKind = kind;
         if (busy || (awaitsBudget && !isUrgent)) {
             return;
         }
@@ -152,7 +166,9 @@ public final class StateHashing {
         postponedIndex = 0;
         StateHash library = applier.state().hash(OptionalLong.empty());
         try {
-            LongSupplier captured = hasher.capture();
+            LongSupplier state = hasher.capture();
+            long version = applier.hashVersion();
+            Supplier<StateHash> captured = () -> hash(library, state, version, kind);
             turn.captured(worker::isRunning);
             long captureNanos = clock.nanoTime() - startNanos;
             worker.execute(() -> compute(library, captured, captureNanos, turn));
@@ -165,14 +181,17 @@ public final class StateHashing {
 
     /** Runs on the worker. */
     private void compute(
-            StateHash library, LongSupplier captured, long captureNanos, CaptureTurns.Turn turn) {
+            StateHash library,
+            Supplier<StateHash> captured,
+            long captureNanos,
+            CaptureTurns.Turn turn) {
         long startNanos = clock.nanoTime();
         turn.working(() -> 0);
         try {
             if (applier.isRunning()) {
-                AtomicLong hash = new AtomicLong();
-                applier.longCalls().run(() -> hash.set(captured.getAsLong()));
-                hashed.accept(library.withScheme(hasher.scheme(), hash.get()));
+                AtomicReference<StateHash> hash = new AtomicReference<>(library);
+                applier.longCalls().run(() -> hash.set(captured.get()));
+                hashed.accept(Objects.requireNonNull(hash.get()));
                 hasFailed = false;
             }
         } catch (Throwable e) {
@@ -182,6 +201,32 @@ public final class StateHashing {
         }
         turn.end();
         finish(captureNanos + clock.nanoTime() - startNanos);
+    }
+
+    private StateHash hash(
+            StateHash library, LongSupplier state, long version, ComparisonKind kind) {
+        StateHash whole = withMachine(library, hasher.scheme(), version, state.getAsLong());
+        if (!kind.hasParts() || !(state instanceof StateHasher.InParts inParts)) {
+            return whole;
+        }
+        Map<Long, Long> parts = new TreeMap<>();
+        inParts.parts().forEach((key, hash) -> parts.put(key + version * VERSION_SCHEME, hash));
+        if (parts.size() > StateHasher.InParts.MAX_PARTS) {
+            throw new IllegalStateException(
+                    "the state hasher returned "
+                            + parts.size()
+                            + " parts, which is more than MAX_PARTS");
+        }
+        return whole.withParts(parts);
+    }
+
+    /**
+     * Adds the state machine's hash. A version gives it a scheme, which 0.4 and 0.5 keep apart too.
+     */
+    static StateHash withMachine(StateHash library, long scheme, long version, long hash) {
+        return scheme == 0 && version == 0
+                ? new StateHash(library.index(), library.log(), library.sessions(), true, hash)
+                : library.withScheme((scheme == 0 ? VERSION_SCHEME : scheme) + version, hash);
     }
 
     private void finish(long costNanos) {
@@ -205,7 +250,7 @@ public final class StateHashing {
         postponedIndex = 0;
         if (index != 0 && applier.isRunning() && index == applier.appliedIndex()) {
             applier.longStepStarted();
-            request(isPostponedUrgent);
+            request(postponedKind);
         } else if (nextTurn != null) {
             missed = true;
             nextTurn.end();

@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.duty;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.autopilot.AutopilotPolicy;
 import dev.lockstep.raft.core.autopilot.MemberSample;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.PeerProgress;
@@ -67,7 +68,11 @@ final class Autopilot implements Duty {
 
     @Override
     public long run(long now) {
-        if (timer == null && core.termAt(core.appliedIndex()) == core.term()) {
+        if (core.ownStanding() == Standing.DIFFERS) { // it must not replace the host that is right
+            if (timer != null) {
+                stop();
+            }
+        } else if (timer == null && core.termAt(core.appliedIndex()) == core.term()) {
             startInterval(now);
         }
         return NEVER;

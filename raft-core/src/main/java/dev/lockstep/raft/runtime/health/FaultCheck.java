@@ -28,7 +28,7 @@ public final class FaultCheck {
                     if (fault != null) {
                         add(byCode, name, fault.code().name(), severity(fault), fault.message());
                     }
-                    add(byCode, name, "STATES_DIFFER", Severity.CRITICAL, view.stateDifference());
+                    add(byCode, name, "STATES_DIFFER", Severity.CRITICAL, difference(view));
                     add(byCode, name, "SNAPSHOT_FAILED", Severity.WARNING, view.snapshotFailure());
                 });
         List<HostFinding> findings = new ArrayList<>();
@@ -36,6 +36,12 @@ public final class FaultCheck {
                 (code, each) ->
                         findings.add(finding(each.severity, code, each.message, each.groups)));
         return findings;
+    }
+
+    private static @Nullable String difference(GroupView view) {
+        return view.hasFailedComparison() && view.roleView().fault() == null
+                ? "this replica " + view.comparison().notReady()
+                : view.stateDifference();
     }
 
     private static void add(

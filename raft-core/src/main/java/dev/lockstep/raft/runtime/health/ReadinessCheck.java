@@ -40,7 +40,7 @@ public final class ReadinessCheck {
                 (name, view) -> {
                     if (view.isPending() || view.awaitsVoters()) {
                         pending.add(name);
-                    } else if (view.roleView().fault() == null) {
+                    } else if (view.roleView().fault() == null && !view.hasFailedComparison()) {
                         String cause = notReady.apply(name);
                         if (cause != null) {
                             byCause.computeIfAbsent(cause, unused -> new ArrayList<>()).add(name);

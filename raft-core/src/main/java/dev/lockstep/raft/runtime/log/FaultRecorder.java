@@ -40,6 +40,9 @@ public final class FaultRecorder {
     private final Map<GroupId, Finding> ofReplicas = new HashMap<>();
     private @Nullable Finding ofDirectory;
 
+    /** The results of comparisons that are not durable yet: whether each replica differs. */
+    private final Map<GroupId, Boolean> differences = new HashMap<>();
+
     /** The groups removed since {@link #ofDirectory} was found, to which it no longer applies. */
     private final Set<GroupId> removed = new HashSet<>();
 
@@ -109,6 +112,45 @@ public final class FaultRecorder {
         return finding.report();
     }
 
+    /** Records whether a replica's state has failed a comparison, and retries until that works. */
+    public synchronized void recordDifference(GroupId group, boolean differs) {
+        differences.put(group, differs);
+        logLoop.execute(() -> writeDifference(group, false));
+    }
+
+    private void writeDifference(GroupId group, boolean isRetry) {
+        Boolean differs = unwrittenDifference(group);
+        if (differs == null) {
+            return;
+        }
+        try {
+            store.recordDifference(group, differs);
+            synchronized (this) {
+                differences.remove(group, differs);
+            }
+        } catch (Throwable e) {
+            JvmErrors.rethrow(e);
+            if (!isRetry) {
+                LOG.warn(
+                        "{}: the result of the comparison of states could not be recorded, so a restart may forget it. The host keeps trying: {}",
+                        group,
+                        Throwables.text(e));
+            }
+            EventLoop.Cancellation unused =
+                    logLoop.at(clock.nanoTime() + retryNanos, () -> writeDifference(group, true));
+        }
+    }
+
+    private synchronized @Nullable Boolean unwrittenDifference(GroupId group) {
+        return differences.get(group);
+    }
+
+    /** Returns whether a replica's state has failed a comparison. Called on the log loop. */
+    public boolean hasDifference(GroupId group) {
+        Boolean differs = unwrittenDifference(group);
+        return differs == null ? store.hasRecordedDifference(group) : differs;
+    }
+
     /** Returns the report of a fault that this process found for the group, or null. */
     public synchronized @Nullable CompletableFuture<Fault> found(GroupId group) {
         Finding finding = ofReplicas.get(group);
@@ -121,6 +163,7 @@ public final class FaultRecorder {
     /** Forgets the faults of a replica that was deleted. */
     synchronized void removed(GroupId group) {
         ofReplicas.remove(group);
+        differences.remove(group);
         if (ofDirectory != null) {
             removed.add(group);
         }

@@ -63,8 +63,7 @@ public final class GroupView {
     private volatile @Nullable String stateDifference;
     private volatile TimerStatus timers = TimerStatus.NONE;
 
-    private volatile @Nullable String comparisonWait;
-    private volatile boolean failedComparison;
+    private volatile ComparisonStatus comparison = ComparisonStatus.CLEARED;
 
     private record FailedSnapshot(long index, String message) {}
 
@@ -195,22 +194,17 @@ public final class GroupView {
         stateDifference = message;
     }
 
-    /** Returns why the replica is not ready although it has caught up, or null. */
-    public @Nullable String comparisonWait() {
-        return comparisonWait;
+    public ComparisonStatus comparison() {
+        return comparison;
     }
 
-    public void comparisonWait(@Nullable String cause) {
-        comparisonWait = cause;
+    public void comparison(ComparisonStatus status) {
+        comparison = status;
     }
 
-    /** Returns whether the state has differed from the other replicas' since it was opened. */
+    /** Returns whether the state has failed a comparison, and has not been accepted since. */
     public boolean hasFailedComparison() {
-        return failedComparison;
-    }
-
-    public void failedComparison(boolean differs) {
-        failedComparison = differs;
+        return comparison.equals(ComparisonStatus.DIFFERS);
     }
 
     public void diskFull(@Nullable Fault now) {
@@ -348,8 +342,7 @@ public final class GroupView {
         noLeaderCause = null;
         failedSnapshot = null;
         stateDifference = null;
-        comparisonWait = null;
-        failedComparison = false;
+        comparison = ComparisonStatus.CLEARED;
         participation.reset();
     }
 

@@ -148,15 +148,15 @@ public final class StatusPublisher {
                             + nodes
                             + " has not reported a comparable hash so far";
             case NO_MAJORITY ->
-                    "no majority agrees, so all keep running and their responses can be wrong. Look for nondeterminism in apply, such as a clock or a random value";
+                    "no majority agrees, so none halts, and responses can be wrong. Look for a release that changes a command's effect, or for nondeterminism in apply, such as a clock or a random value";
             case OUTVOTED ->
                     "a majority agrees against "
                             + nodes
-                            + ", which is told to halt. The group continues with the majority's state; reset that replica with 'lockstep reset NODE --group GROUP'";
+                            + ", which is told to halt. The group continues with the majority's state. Keep that replica's directory until you know which side is right";
             case NEEDED_FOR_QUORUM ->
                     "a majority agrees against "
                             + nodes
-                            + ", which keeps running because the quorum needs it. Its responses can be wrong; restore the other voters, then reset that replica with 'lockstep reset NODE --group GROUP'";
+                            + ", which keeps running because the quorum needs it. Its responses can be wrong. Restore the other voters, and keep every directory until you know which side is right";
             case AGREED, RESULTS_DIFFER -> "";
         };
     }

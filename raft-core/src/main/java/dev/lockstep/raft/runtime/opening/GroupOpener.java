@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.opening;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.log.CommandTracker;
 import dev.lockstep.raft.core.state.FounderSource;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
@@ -18,6 +19,7 @@ import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
+import dev.lockstep.raft.runtime.monitor.ComparisonStatus;
 import dev.lockstep.raft.runtime.replica.Replica;
 import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.Clock;
@@ -218,6 +220,11 @@ public final class GroupOpener {
     private void onRecovered(RecoveredReplica replica, Request request) {
         CommandTracker commands =
                 StoredCommands.find(store, request.group(), replica, request.machine());
+        boolean differs = writer.faults().hasDifference(request.group());
+        request.handle()
+                .context()
+                .view()
+                .comparison(differs ? ComparisonStatus.DIFFERS : ComparisonStatus.CLEARED);
         if (request.machine() instanceof DurableStateMachine durable) {
             Executor apply = request.handle().context().applyQueue();
             Runnable open = () -> openState(replica, commands, durable, request);
@@ -316,6 +323,10 @@ public final class GroupOpener {
                             options,
                             request.seed(),
                             clock.nanoTime());
+            if (!request.asWitness()) {
+                boolean differs = request.handle().view().hasFailedComparison();
+                core.openWith(differs ? Standing.DIFFERS : Standing.PENDING);
+            }
             if (state != null) {
                 core.setInitialStore(state.initialStore());
             }

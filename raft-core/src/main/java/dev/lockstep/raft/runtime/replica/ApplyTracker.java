@@ -29,6 +29,7 @@ final class ApplyTracker implements Applier.Listener {
     private final GroupTurn turn;
     private final GroupView view;
     private final ApplyQueue queue;
+    private final Runnable afterHash;
     private final ApplyHandoff handoff = new ApplyHandoff();
 
     private long submittedIndex;
@@ -59,7 +60,12 @@ final class ApplyTracker implements Applier.Listener {
         }
     }
 
-    ApplyTracker(CoreDriver driver, GroupContext context, AppendedProposals proposals) {
+    ApplyTracker(
+            CoreDriver driver,
+            GroupContext context,
+            AppendedProposals proposals,
+            Runnable afterHash) {
+        this.afterHash = afterHash;
         this.driver = driver;
         this.core = driver.core();
         this.proposals = proposals;
@@ -144,6 +150,10 @@ final class ApplyTracker implements Applier.Listener {
 
     @Override
     public void hashed(StateHash hash) {
-        driver.post(new Event.Hashed(hash));
+        turn.post(
+                () -> {
+                    driver.step(new Event.Hashed(hash));
+                    afterHash.run();
+                });
     }
 }

@@ -1,13 +1,16 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.core.divergence.Standing;
+import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.CheckState;
 import dev.lockstep.raft.message.ProposalReply;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.apply.StateHashing;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.monitor.ComparisonStatus;
 import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.runtime.request.ReplyFields;
 import dev.lockstep.raft.runtime.turn.CoreDriver;
@@ -16,13 +19,17 @@ import dev.lockstep.raft.spi.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Holds back the readiness of a replica that has just opened, until its state has been compared
- * with the others'. A rolling deploy of a release that computes another state thus stops at the
- * first host. The replica polls its leader, and stops waiting if no comparison is possible.
- * Confined to the core loop.
+ * Determines the {@link Standing} of a replica that has opened, by polling its leader, and holds
+ * back its readiness meanwhile. A rolling deploy of a release that computes another state thus
+ * stops at the first host.
+ *
+ * <p>It ends only when the replica is cleared. Until then it asks again whenever the answer may
+ * have changed, so a replica that could not be compared is compared later. A difference is recorded
+ * on disk, and the absence of the other replicas never ends it. Confined to the core loop.
  */
 final class OpeningComparison {
     private static final Logger LOG = Loggers.of(OpeningComparison.class);
@@ -35,7 +42,14 @@ final class OpeningComparison {
      */
     private static final int PENDING_TIMEOUTS = 60;
 
+    private static final String NO_PEER =
+            "no other full voter runs, or the others hash their states in another way, or they"
+                    + " differ";
+
+    private static final String THROWS = "its hash has thrown an exception";
+
     private final CoreDriver driver;
+    private final RaftCore core;
     private final GroupContext context;
     private final ReplicaAdmin admin;
     private final Applier applier;
@@ -45,8 +59,12 @@ final class OpeningComparison {
     /** The barriers that report readiness. */
     private final List<PendingRead<?>> barriers = new ArrayList<>();
 
-    private boolean isOver;
-    private boolean differs;
+    /** Null until the state machine has offered a hash. */
+    private EventLoop.@Nullable Cancellation nextPoll;
+
+    /** Whether the last question has no final answer, so that the pauses stay short. */
+    private boolean isWaiting = true;
+
     private long pauseNanos;
 
     // Sums of the intervals between polls, so that a pause of this process does not count.
@@ -58,7 +76,7 @@ final class OpeningComparison {
 
     private int retries;
 
-    /** Starts the wait. Only comparisons after the index count, which this process has hashed. */
+    /** Only comparisons after the index count, which this process has hashed. */
     OpeningComparison(
             CoreDriver driver,
             GroupContext context,
@@ -66,86 +84,109 @@ final class OpeningComparison {
             Applier applier,
             long afterIndex) {
         this.driver = driver;
+        this.core = driver.core();
         this.context = context;
         this.admin = admin;
         this.applier = applier;
         this.afterIndex = afterIndex;
         this.id = context.nextId();
-        applier.offersHash(offers -> context.turn().post(offers ? this::start : this::end));
     }
 
-    boolean isOver() {
-        return isOver;
+    void start() {
+        if (!driver.options().compareStateOnOpen() || driver.options().compareStateEvery() == 0) {
+            settle(ComparisonStatus.skipped("an option turns the comparison off"));
+            return;
+        }
+        if (!core.hasCommands() && core.ownStanding() == Standing.PENDING) {
+            settle(ComparisonStatus.CLEARED);
+        }
+        applier.offersHash(offer -> context.turn().post(() -> onOffer(offer)));
     }
 
     /**
      * Takes the barriers that report readiness from reads that could run now, and returns the rest.
      */
     List<PendingRead<?>> hold(List<PendingRead<?>> reads) {
+        if (core.ownStanding().compareTo(Standing.UNCOMPARED) >= 0) {
+            return reads;
+        }
         barriers.removeIf(PendingRead::endIfAbandoned);
         reads.stream().filter(PendingRead::reportsReadiness).forEach(barriers::add);
         return reads.stream().filter(read -> !read.reportsReadiness()).toList();
     }
 
-    private void start() {
-        long now = driver.nowNanos();
-        retryNanos = now + backoffNanos(now);
-        poll();
+    private void onOffer(Applier.HashOffer offer) {
+        if (offer == Applier.HashOffer.NONE) {
+            settle(ComparisonStatus.skipped("the state machine has no stateHash or stateHasher"));
+        } else if (offer == Applier.HashOffer.THROWS) {
+            notCompared(THROWS);
+        } else {
+            if (core.ownStanding() == Standing.PENDING && !driver.isStopped()) {
+                context.view().comparison(ComparisonStatus.PENDING);
+            }
+            long now = driver.nowNanos();
+            retryNanos = now + backoffNanos(now);
+            poll();
+        }
+    }
+
+    /** Asks again soon, because a comparison has run, or the leader or its peers have changed. */
+    void askAgain() {
+        if (nextPoll != null && !isWaiting) {
+            pauseNanos = 0;
+            schedulePoll();
+        }
     }
 
     private void poll() {
         long now = driver.nowNanos();
-        StateHashing hashing = applier.hashing();
-        if (isOver || context.isClosing() || driver.isStopped()) {
+        if (core.ownStanding() == Standing.CLEARED || context.isClosing() || driver.isStopped()) {
             return;
-        }
-        pendingNanos += pauseNanos;
-        if (differs || (hashing != null && hashing.isRunning())) {
-            pendingNanos = 0;
-            retryNanos = Math.max(retryNanos, now + timeoutNanos());
         }
         ReplicaId leader = driver.announced().leader();
-        silentNanos = leader == null || differs ? 0 : silentNanos + pauseNanos;
-        if (pendingNanos > PENDING_TIMEOUTS * timeoutNanos()) {
-            context.log()
-                    .warn(
-                            LOG,
-                            "{}: this replica is ready although its state could not be compared, because"
-                                    + " another voter has not reported its hash",
-                            context.group());
-            end();
-            return;
+        if (isWaiting) {
+            checkPatience(leader != null, now);
         }
-        if (silentNanos > SILENT_TIMEOUTS * timeoutNanos()
-                || (hashing != null && hashing.hasFailed())) {
-            end();
-            return;
-        }
-        context.view()
-                .comparisonWait(
-                        differs
-                                ? "has a state that differs from the other replicas'; roll this host back, or reset this replica with 'lockstep reset NODE --group GROUP'. A release that only computes stateHash differently must raise stateHashVersion, or be deployed with compare-state-on-open=false"
-                                : "waits for its state to be compared with the other replicas'");
-        pauseNanos =
-                Math.min(
-                        timeoutNanos(),
-                        Math.max(
-                                2 * pauseNanos,
-                                driver.options().heartbeatInterval().toNanos() / 4));
-        EventLoop.Cancellation unused =
-                context.afterUnlessStopped(pauseNanos, () -> context.turn().post(this::poll));
+        schedulePoll();
         if (leader != null) {
             ask(leader, now);
         }
     }
 
+    private void checkPatience(boolean hasLeader, long now) {
+        StateHashing hashing = applier.hashing();
+        pendingNanos += pauseNanos;
+        silentNanos = hasLeader ? silentNanos + pauseNanos : 0;
+        if (hashing != null && hashing.isRunning()) {
+            pendingNanos = 0;
+            retryNanos = Math.max(retryNanos, now + timeoutNanos());
+        }
+        if (pendingNanos > PENDING_TIMEOUTS * timeoutNanos()) {
+            notCompared("another voter has not reported its hash");
+        } else if (silentNanos > SILENT_TIMEOUTS * timeoutNanos()) {
+            notCompared("the leader does not respond, and may run Lockstep 0.4 or earlier");
+        } else if (hashing != null && hashing.hasFailed()) {
+            notCompared(THROWS);
+        }
+    }
+
+    /** After a final answer the pause doubles without limit, so that an idle group stays idle. */
+    private void schedulePoll() {
+        if (nextPoll != null) {
+            nextPoll.cancel();
+        }
+        long doubled = Math.max(2 * pauseNanos, driver.options().heartbeatInterval().toNanos() / 4);
+        pauseNanos = isWaiting ? Math.min(timeoutNanos(), doubled) : doubled;
+        nextPoll = context.afterUnlessStopped(pauseNanos, () -> context.turn().post(this::poll));
+    }
+
     private void ask(ReplicaId leader, long now) {
-        boolean retry = now >= retryNanos;
+        boolean retry = isWaiting && now >= retryNanos;
         if (retry) {
             retries++;
             retryNanos = now + backoffNanos(now);
         }
-        CheckState request = new CheckState(id, afterIndex, retry);
+        CheckState request = new CheckState(id, afterIndex, retry, true);
         if (driver.announced().leads()) {
             onStanding(admin.checkState(leader, request));
         } else {
@@ -160,30 +201,101 @@ final class OpeningComparison {
     }
 
     /** Handles the reply and returns true if it is for this wait. */
-    boolean replied(ProposalReply reply) {
+    boolean replied(ReplicaId from, ProposalReply reply) {
         if (reply.id() != id) {
             return false;
         }
-        boolean isAnswer = reply.outcome() == ProposalReply.Outcome.DONE;
-        onStanding(isAnswer ? ReplyFields.standing(reply) : Standing.PENDING);
+        // A former leader may have decided a tie the other way.
+        if (reply.outcome() != ProposalReply.Outcome.DONE
+                || !from.equals(driver.announced().leader())) {
+            silentNanos = 0;
+        } else if (ReplyFields.isUnspecific(reply) && applier.hasHashScheme()) {
+            settle(
+                    ComparisonStatus.uncompared(
+                            "the leader runs Lockstep 0.5, which compares only replicas with the"
+                                    + " same state types, and does not tell whether it has"));
+        } else {
+            onStanding(ReplyFields.standing(reply));
+        }
         return true;
     }
 
     private void onStanding(Standing standing) {
         silentNanos = 0;
-        differs |= standing == Standing.DIFFERS;
-        context.view().failedComparison(differs);
-        if (standing == Standing.CLEARED) {
-            end();
+        switch (standing) {
+            case PENDING -> awaitAnswer();
+            case UNCOMPARED -> notCompared(NO_PEER);
+            case DIFFERS -> settle(ComparisonStatus.DIFFERS);
+            case CLEARED -> settle(ComparisonStatus.CLEARED);
         }
     }
 
-    private void end() {
-        if (!isOver && !driver.isStopped() && !context.isClosing()) {
-            isOver = true;
-            context.view().comparisonWait(null);
+    private void awaitAnswer() {
+        StateHashing hashing = applier.hashing();
+        boolean isFutile =
+                pendingNanos > PENDING_TIMEOUTS * timeoutNanos()
+                        || (hashing != null && hashing.hasFailed());
+        if (!isWaiting && !isFutile) {
+            isWaiting = true;
+            long now = driver.nowNanos();
+            retryNanos = now + backoffNanos(now);
+            pauseNanos = 0;
+            schedulePoll();
+        }
+    }
+
+    private void notCompared(String cause) {
+        isWaiting = false;
+        if (core.ownStanding() != Standing.DIFFERS) {
+            settle(ComparisonStatus.uncompared(cause));
+        }
+    }
+
+    private void settle(ComparisonStatus status) {
+        Standing before = core.ownStanding();
+        Standing now = status.standing();
+        if ((before == Standing.CLEARED && now != before)
+                || driver.isStopped()
+                || context.isClosing()) {
+            return;
+        }
+        isWaiting = false;
+        context.view().comparison(status);
+        if (now == before) {
+            return;
+        }
+        pendingNanos = now == Standing.DIFFERS ? 0 : pendingNanos;
+        driver.step(new Event.StandingChanged(now));
+        if (now == Standing.DIFFERS || before == Standing.DIFFERS) {
+            context.coreLoop().faults().recordDifference(context.group(), now == Standing.DIFFERS);
+        }
+        log(status, before);
+        if (now == Standing.CLEARED && nextPoll != null) {
+            nextPoll.cancel();
+        }
+        if (now != Standing.DIFFERS && !barriers.isEmpty()) {
             applier.query(List.copyOf(barriers));
             barriers.clear();
+        }
+    }
+
+    private void log(ComparisonStatus status, Standing before) {
+        if (status.standing() == Standing.DIFFERS) {
+            context.log().error(LOG, "{}: this replica {}", context.group(), status.notReady());
+        } else if (status.standing() == Standing.UNCOMPARED) {
+            context.log()
+                    .warn(
+                            LOG,
+                            "{}: this replica is ready although its state could not be compared: {}",
+                            context.group(),
+                            status.cause());
+        } else if (before != Standing.PENDING) {
+            context.log()
+                    .info(
+                            LOG,
+                            "{}: the state of this replica is accepted: {}",
+                            context.group(),
+                            status.cause() == null ? "no full voter differs" : status.cause());
         }
     }
 

@@ -167,7 +167,7 @@ public final class Replica implements GroupTurn.Owner {
                         context::nextId,
                         context.callbacks().resultBatches());
         AppendedProposals appended = new AppendedProposals(local);
-        applyTracker = new ApplyTracker(driver, context, appended);
+        applyTracker = new ApplyTracker(driver, context, appended, () -> reads().mayBeComparable());
         applier =
                 new Applier(
                         group,
@@ -566,6 +566,7 @@ public final class Replica implements GroupTurn.Owner {
     void connection(NodeId peer, boolean connected) {
         if (connected) {
             duties.peerConnected();
+            reads.mayBeComparable();
         } else if (meter != null) {
             meter.disconnected(peer);
         }

@@ -1,7 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.core.RaftCore;
-import dev.lockstep.raft.core.divergence.Standing;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
@@ -12,6 +11,7 @@ import dev.lockstep.raft.message.LogTimeReply;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.RequestChange;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.LogPosition;
@@ -221,7 +221,9 @@ public final class ReplicaAdmin implements AdminOwner {
     void onCheckState(ReplicaId from, CheckState request) {
         ReplyCompletion reply = replies.to(from, request.id());
         if (announced.leads()) {
-            reply.done(request.afterIndex(), ReplyFields.encodeStanding(checkState(from, request)));
+            reply.done(
+                    request.afterIndex(),
+                    ReplyFields.encodeStanding(checkState(from, request), request.specific()));
         } else {
             reply.notLeader();
         }

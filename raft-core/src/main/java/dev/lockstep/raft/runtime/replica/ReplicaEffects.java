@@ -156,6 +156,7 @@ final class ReplicaEffects implements Effect.Runner {
         publisher.configurationChanged(now);
         admin.configurationChanged(now);
         duties.configurationChanged(now);
+        reads.mayBeComparable();
         events.membershipChanged(now.membership().contains(core.self()));
     }
 

@@ -144,7 +144,7 @@ final class ReplicaMessages {
         } else if (message instanceof ProposalReply reply) {
             if (proposals.awaits(reply)
                     || !(admin.onReply(from, reply)
-                            || reads.onReply(reply)
+                            || reads.onReply(from, reply)
                             || timers.onReply(from, reply))) {
                 proposals.onReply(from, reply);
             }

@@ -4,6 +4,7 @@ import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Lease;
 import dev.lockstep.raft.message.ProposalReply;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
@@ -19,6 +20,7 @@ import dev.lockstep.raft.runtime.turn.AnnouncedRole;
 import dev.lockstep.raft.runtime.turn.CoreDriver;
 import dev.lockstep.raft.runtime.turn.GroupContext;
 import dev.lockstep.raft.spi.ReadLevel;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -48,10 +50,7 @@ public final class ReplicaReads {
     /** Null until a call has waited for a leader. */
     private @Nullable LeaderWaitWarning waitWarning;
 
-    /** Whether readiness may still have to wait for a comparison of the state. */
-    private boolean isUncompared = true;
-
-    /** Null unless readiness waits for one. */
+    /** Null before the replica has caught up, and soon after it is cleared. */
     private @Nullable OpeningComparison comparison;
 
     ReplicaReads(
@@ -101,6 +100,8 @@ public final class ReplicaReads {
         if (level instanceof ReadLevel.Local && !core.isDistrusted()) {
             reads().running(read);
             applier.query(List.of(read));
+        } else if (mustRefuse(read)) {
+            read.fail(differs());
         } else {
             reads().add(read, level);
             if (read.query() == null) {
@@ -156,6 +157,7 @@ public final class ReplicaReads {
     }
 
     void leaderChanged() {
+        mayBeComparable();
         if (reads != null) {
             reads.retry(Long.MAX_VALUE); // the former leader may never respond
         }
@@ -194,7 +196,7 @@ public final class ReplicaReads {
         if (hasReads) {
             reads().run(
                             submittedIndex,
-                            isUncompared
+                            core.ownStanding() != Standing.CLEARED
                                     ? ready -> runUncompared(ready, submittedIndex)
                                     : applier::query);
         }
@@ -202,28 +204,46 @@ public final class ReplicaReads {
 
     private void runUncompared(List<PendingRead<?>> ready, long submittedIndex) {
         if (comparison == null && ready.stream().anyMatch(PendingRead::reportsReadiness)) {
-            isUncompared = core.hasCommands() && driver.options().compareStateEvery() > 0;
-            isUncompared &= driver.options().compareStateOnOpen();
-            comparison =
-                    isUncompared
-                            ? new OpeningComparison(driver, context, admin, applier, submittedIndex)
-                            : null;
+            comparison = new OpeningComparison(driver, context, admin, applier, submittedIndex);
+            comparison.start();
         }
-        if (comparison != null && comparison.isOver()) {
-            isUncompared = false;
-            comparison = null;
+        List<PendingRead<?>> running = new ArrayList<>();
+        for (PendingRead<?> read : comparison == null ? ready : comparison.hold(ready)) {
+            if (mustRefuse(read)) {
+                read.fail(differs());
+            } else {
+                running.add(read);
+            }
         }
-        List<PendingRead<?>> running = comparison == null ? ready : comparison.hold(ready);
         if (!running.isEmpty()) {
             applier.query(running);
         }
     }
 
-    /**
-     * Handles the reply and returns true if it concerns the comparison that readiness waits for.
-     */
-    boolean onReply(ProposalReply reply) {
-        return comparison != null && comparison.replied(reply);
+    private boolean mustRefuse(PendingRead<?> read) {
+        return core.ownStanding() == Standing.DIFFERS && !read.reportsReadiness();
+    }
+
+    private NotDone differs() {
+        return new NotDone(
+                NotDone.Reason.BEHIND,
+                "the state of group "
+                        + context.group()
+                        + " on this host differs from the other replicas'; read from another host");
+    }
+
+    /** Reports an event after which a comparison may have another result. */
+    void mayBeComparable() {
+        if (core.ownStanding() == Standing.CLEARED) {
+            comparison = null;
+        } else if (comparison != null) {
+            comparison.askAgain();
+        }
+    }
+
+    /** Handles the reply and returns true if it concerns the opening comparison. */
+    boolean onReply(ReplicaId from, ProposalReply reply) {
+        return comparison != null && comparison.replied(from, reply);
     }
 
     boolean hasReads() {

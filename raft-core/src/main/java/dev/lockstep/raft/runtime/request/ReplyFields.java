@@ -1,7 +1,7 @@
 package dev.lockstep.raft.runtime.request;
 
-import dev.lockstep.raft.core.divergence.Standing;
 import dev.lockstep.raft.message.ProposalReply;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
@@ -44,23 +44,31 @@ public final class ReplyFields {
 
     // ---- DONE, for a CheckState request ----
 
-    public static Payload encodeStanding(Standing standing) {
-        return Payload.of(
-                switch (standing) {
-                    case PENDING -> 0L;
-                    case CLEARED -> 1L;
-                    case DIFFERS -> 2L;
-                });
+    /** The answer that stands for both {@code CLEARED} and {@code UNCOMPARED}. */
+    private static final Payload UNSPECIFIC = Payload.of(1L);
+
+    public static Payload encodeStanding(Standing standing, boolean specific) {
+        return switch (standing) {
+            case PENDING -> Payload.of(0L);
+            case DIFFERS -> Payload.of(2L);
+            case CLEARED -> specific ? Payload.of(3L) : UNSPECIFIC;
+            case UNCOMPARED -> specific ? Payload.of(4L) : UNSPECIFIC;
+        };
+    }
+
+    /** Returns whether a leader of 0.5 has answered that the state agrees or cannot be compared. */
+    public static boolean isUnspecific(ProposalReply reply) {
+        return reply.result().equals(UNSPECIFIC);
     }
 
     /** Takes an answer that a later version may add for {@code PENDING}. */
     public static Standing standing(ProposalReply reply) {
         for (Standing standing : Standing.values()) {
-            if (encodeStanding(standing).equals(reply.result())) {
+            if (encodeStanding(standing, true).equals(reply.result())) {
                 return standing;
             }
         }
-        return Standing.PENDING;
+        return isUnspecific(reply) ? Standing.CLEARED : Standing.PENDING;
     }
 
     // ---- NOT_LEADER ----

@@ -13,6 +13,7 @@ import dev.lockstep.raft.storage.index.IndexFile;
 import dev.lockstep.raft.storage.io.DiskIo;
 import dev.lockstep.raft.storage.io.FileNames;
 import dev.lockstep.raft.storage.io.IoExecutors;
+import dev.lockstep.raft.storage.meta.DifferenceFiles;
 import dev.lockstep.raft.storage.meta.FaultFiles;
 import dev.lockstep.raft.storage.meta.IdentityFile;
 import dev.lockstep.raft.storage.meta.PeerBootStore;
@@ -184,7 +185,8 @@ public final class LogOpener {
         HostIdentity boot = identity.next(random.nextLong());
         IdentityFile.write(disk, boot, placement.isSeparate());
         PeerBootStore peerBoots = new PeerBootStore(disk, peers, executors.preparing());
-        return start(lock, boot, recovery, made, peerBoots, faults);
+        return start(
+                lock, boot, recovery, made, peerBoots, faults, new DifferenceFiles(disk, files));
     }
 
     private LogStore start(
@@ -193,7 +195,8 @@ public final class LogOpener {
             Recovery recovery,
             SegmentPreallocator preallocator,
             PeerBootStore peers,
-            FaultFiles faults)
+            FaultFiles faults,
+            DifferenceFiles differences)
             throws IOException {
         for (Segment segment : recovery.superfluous()) {
             segment.file().close();
@@ -220,6 +223,7 @@ public final class LogOpener {
                         random,
                         peers,
                         faults,
+                        differences,
                         executors);
         if (recovery.needsNewSegment()) {
             log.beginSegment();

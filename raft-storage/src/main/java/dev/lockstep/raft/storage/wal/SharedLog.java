@@ -23,6 +23,7 @@ import dev.lockstep.raft.storage.index.WriteValidator;
 import dev.lockstep.raft.storage.io.DiskIo;
 import dev.lockstep.raft.storage.io.IoExecutors;
 import dev.lockstep.raft.storage.meta.CapabilitiesFile;
+import dev.lockstep.raft.storage.meta.DifferenceFiles;
 import dev.lockstep.raft.storage.meta.FaultFiles;
 import dev.lockstep.raft.storage.meta.PeerBootStore;
 import dev.lockstep.raft.storage.recovery.Recovery;
@@ -62,6 +63,7 @@ public final class SharedLog implements LogStore {
     private final SegmentPreallocator preallocator;
     private final PeerBootStore peers;
     private final FaultFiles faults;
+    private final DifferenceFiles differences;
     private final WalWriter writer;
     private final EntryReader reader;
     private final SnapshotFiles snapshots;
@@ -82,6 +84,7 @@ public final class SharedLog implements LogStore {
             RandomGenerator random,
             PeerBootStore peers,
             FaultFiles faults,
+            DifferenceFiles differences,
             IoExecutors executors)
             throws IOException {
         this.guard = new FailStopGuard(disk);
@@ -95,6 +98,7 @@ public final class SharedLog implements LogStore {
         this.preallocator = preallocator;
         this.peers = peers;
         this.faults = faults;
+        this.differences = differences;
         this.writer = new WalWriter(recovery, segments, preallocator, executors);
         this.snapshots =
                 new SnapshotFiles(
@@ -206,6 +210,20 @@ public final class SharedLog implements LogStore {
     public void remove(GroupId group) throws IOException {
         lifecycle.remove(group, faults.of(group) != null);
         faults.clear(group); // only once the removal is durable
+        if (differences.isMarked(group)) {
+            differences.mark(group, false);
+        }
+    }
+
+    @Override
+    public void recordDifference(GroupId group, boolean differs) throws IOException {
+        guard.checkOpen();
+        differences.mark(group, differs);
+    }
+
+    @Override
+    public boolean hasRecordedDifference(GroupId group) {
+        return differences.isMarked(group);
     }
 
     @Override

@@ -185,6 +185,16 @@ final class WatchedLogStore implements LogStore {
     }
 
     @Override
+    public void recordDifference(GroupId group, boolean differs) throws IOException {
+        store.recordDifference(group, differs);
+    }
+
+    @Override
+    public boolean hasRecordedDifference(GroupId group) {
+        return store.hasRecordedDifference(group);
+    }
+
+    @Override
     public void recordCapabilities(Payload record) throws IOException {
         store.recordCapabilities(record);
     }

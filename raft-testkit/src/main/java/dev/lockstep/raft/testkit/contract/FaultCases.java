@@ -1,9 +1,11 @@
 package dev.lockstep.raft.testkit.contract;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
@@ -45,6 +47,30 @@ abstract class FaultCases extends StorageCases {
         assertNull(store().recordedFault(GROUP), "LogStore.remove must clear the fault");
         reopen();
         assertNull(store().recordedFault(GROUP), "a cleared fault must not return");
+    }
+
+    @Test
+    void differenceLastsUntilItIsClearedOrTheReplicaIsRemoved() throws Exception {
+        append(GROUP, List.of());
+        store().sync();
+        store().recordDifference(GROUP, true);
+        store().recordDifference(GROUP, true); // the host retries
+        Assumptions.assumeTrue(
+                store().hasRecordedDifference(GROUP),
+                "implement LogStore.recordDifference, or a replica that differs may answer after a restart");
+
+        reopen();
+        assertTrue(store().hasRecordedDifference(GROUP), "a difference must survive a restart");
+        assertFalse(store().hasRecordedDifference(OTHER), "a difference must spare other groups");
+
+        store().recordDifference(GROUP, false);
+        reopen();
+        assertFalse(store().hasRecordedDifference(GROUP), "a cleared difference must not return");
+
+        store().recordDifference(GROUP, true);
+        store().remove(GROUP);
+        reopen();
+        assertFalse(store().hasRecordedDifference(GROUP), "LogStore.remove must clear it");
     }
 
     @Test

@@ -235,6 +235,10 @@ class StateHashVersionTest {
     void restartRecoversAHostBesideAWitness(boolean durable, boolean isCorrected) {
         start(durable, true, OLD);
         assertFirstHostStops();
+        if (isCorrected) { // no comparison can agree, so the operator has to decide
+            assertThat(isReadyWith("n1", VERSIONED)).isFalse();
+            assertThat(isReadyWith("n1", new Release(7, 1, 1, false))).isTrue();
+        }
         rollTo(isCorrected ? VERSIONED : OLD);
     }
 }

@@ -37,6 +37,7 @@ import dev.lockstep.raft.message.RequestVote;
 import dev.lockstep.raft.message.Resignation;
 import dev.lockstep.raft.message.SleepReply;
 import dev.lockstep.raft.message.SnapshotChunk;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.message.StateReport;
 import dev.lockstep.raft.message.StateVerdict;
 import dev.lockstep.raft.message.TimeoutNow;
@@ -134,7 +135,9 @@ public final class Samples {
             case 16 -> fetch(random, index);
             case 17 -> chunk(random);
             case 18 -> new Resignation(term);
-            case 19 -> new StateReport(term, hash(random));
+            case 19 ->
+                    new StateReport(
+                            term, hash(random), List.of(Standing.values()).get(random.nextInt(4)));
             case 20 -> {
                 StateHash agreed = hash(random);
                 yield new StateVerdict(
@@ -167,7 +170,9 @@ public final class Samples {
                             snapshot(random), random.nextInt(1_000), 9, Payload.of("zlib"));
             case 35 -> new ReplicaClosed();
             case 36 -> new ReachProbe(NodeId.of("n" + index), random.nextBoolean());
-            case 37 -> new CheckState(number(random), index, random.nextBoolean());
+            case 37 ->
+                    new CheckState(
+                            number(random), index, random.nextBoolean(), random.nextBoolean());
             case 38 -> new CheckCommands(number(random), List.of(Payload.of(index), Payload.EMPTY));
             default -> throw new IllegalArgumentException("no sample for kind " + kind);
         };
@@ -195,11 +200,15 @@ public final class Samples {
     private static StateHash hash(Random random) {
         boolean offered = random.nextBoolean();
         return new StateHash(
-                Math.max(1, number(random) & Long.MAX_VALUE),
-                number(random),
-                number(random),
-                offered,
-                offered ? number(random) : 0);
+                        Math.max(1, number(random) & Long.MAX_VALUE),
+                        number(random),
+                        number(random),
+                        offered,
+                        offered ? number(random) : 0)
+                .withParts(
+                        random.nextBoolean()
+                                ? Map.of()
+                                : Map.of(-1L, number(random), 7L, number(random)));
     }
 
     private static EntryKind forwarded(Random random) {

@@ -1,20 +1,33 @@
 package dev.lockstep.raft.transport.netty.format;
 
 import static com.google.protobuf.WireFormat.WIRETYPE_FIXED64;
+import static com.google.protobuf.WireFormat.WIRETYPE_LENGTH_DELIMITED;
 import static com.google.protobuf.WireFormat.WIRETYPE_VARINT;
 
 import com.google.protobuf.ByteString;
 import dev.lockstep.raft.message.CheckCommands;
 import dev.lockstep.raft.message.CheckState;
 import dev.lockstep.raft.message.CountCopies;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.message.StateReport;
 import dev.lockstep.raft.message.StateVerdict;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.StateHash;
+import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.transport.netty.wire.Wire;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** Maps the messages that inspect the state of replicas to the generated classes. */
 final class StateFormats {
+
+    private static final int PART_BYTES = 2 * Long.BYTES;
+
+    /** In the order of their codes. */
+    private static final List<Standing> STANDINGS =
+            List.of(Standing.CLEARED, Standing.UNCOMPARED, Standing.PENDING, Standing.DIFFERS);
 
     private StateFormats() {}
 
@@ -34,8 +47,9 @@ final class StateFormats {
                                 .setId(m.id())
                                 .setAfterIndex(m.afterIndex())
                                 .setRetry(m.retry())
+                                .setSpecific(m.specific())
                                 .build(),
-                w -> new CheckState(w.getId(), w.getAfterIndex(), w.getRetry()));
+                w -> new CheckState(w.getId(), w.getAfterIndex(), w.getRetry(), w.getSpecific()));
         formats.generated(
                 Wire.Envelope.CHECK_COMMANDS_FIELD_NUMBER,
                 CheckCommands.class,
@@ -69,6 +83,8 @@ final class StateFormats {
                                 .setMachine(m.hash().machine())
                                 .setScheme(m.hash().scheme())
                                 .setSchemeHash(m.hash().schemeHash())
+                                .setParts(encodeParts(m.hash()))
+                                .setStanding(STANDINGS.indexOf(m.standing()))
                                 .build(),
                 w ->
                         new StateReport(
@@ -80,7 +96,9 @@ final class StateFormats {
                                         w.getOffered(),
                                         w.getMachine(),
                                         w.getScheme(),
-                                        w.getSchemeHash())));
+                                        w.getSchemeHash(),
+                                        parts(w.getParts().asReadOnlyByteBuffer())),
+                                standing(w.getStanding())));
         // The generated parser truncates an enum to 32 bits, which can make an unknown part known.
         formats.add(
                 Wire.Envelope.STATE_VERDICT_FIELD_NUMBER,
@@ -97,6 +115,7 @@ final class StateFormats {
                                         .setMachine(m.agreed().machine())
                                         .setScheme(m.agreed().scheme())
                                         .setSchemeHash(m.agreed().schemeHash())
+                                        .setParts(encodeParts(m.agreed()))
                                         .setPartValue(code(m.part()))
                                         .build(),
                         new FieldReader(
@@ -108,7 +127,8 @@ final class StateFormats {
                                 WIRETYPE_FIXED64,
                                 WIRETYPE_VARINT,
                                 WIRETYPE_FIXED64,
-                                WIRETYPE_FIXED64),
+                                WIRETYPE_FIXED64,
+                                WIRETYPE_LENGTH_DELIMITED),
                         in -> new StateVerdict(in.number(1), part(in.number(7)), hash(in))));
     }
 
@@ -120,7 +140,28 @@ final class StateFormats {
                 in.flag(5),
                 in.number(6),
                 in.number(8),
-                in.number(9));
+                in.number(9),
+                parts(in.payload().asByteBuffer()));
+    }
+
+    private static ByteString encodeParts(StateHash hash) {
+        ByteBuffer bytes = ByteBuffer.allocate(hash.parts().size() * PART_BYTES);
+        hash.parts().forEach((key, value) -> bytes.putLong(key).putLong(value));
+        return ByteString.copyFrom(bytes.array());
+    }
+
+    /** Ignores parts beyond the limit, which a later version may raise. */
+    private static Map<Long, Long> parts(ByteBuffer bytes) {
+        Map<Long, Long> parts = new TreeMap<>();
+        while (bytes.remaining() >= PART_BYTES && parts.size() < StateHasher.InParts.MAX_PARTS) {
+            parts.put(bytes.getLong(), bytes.getLong());
+        }
+        return parts;
+    }
+
+    /** Takes a standing that a later version may add for {@code UNCOMPARED}. */
+    private static Standing standing(int code) {
+        return code >= 0 && code < STANDINGS.size() ? STANDINGS.get(code) : Standing.UNCOMPARED;
     }
 
     private static int code(StateHash.Part part) {

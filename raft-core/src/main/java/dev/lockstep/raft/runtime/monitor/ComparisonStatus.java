@@ -1,0 +1,35 @@
+package dev.lockstep.raft.runtime.monitor;
+
+import dev.lockstep.raft.message.Standing;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result so far of a replica's opening comparison.
+ *
+ * @param cause why the state has not been compared, or null if it has been or will be
+ */
+public record ComparisonStatus(Standing standing, @Nullable String cause) {
+    public static final ComparisonStatus PENDING = new ComparisonStatus(Standing.PENDING, null);
+    public static final ComparisonStatus DIFFERS = new ComparisonStatus(Standing.DIFFERS, null);
+    public static final ComparisonStatus CLEARED = new ComparisonStatus(Standing.CLEARED, null);
+
+    /** Returns the status of a replica that will be compared once that is possible. */
+    public static ComparisonStatus uncompared(String cause) {
+        return new ComparisonStatus(Standing.UNCOMPARED, cause);
+    }
+
+    /** Returns the status of a replica whose application wants no comparison. */
+    public static ComparisonStatus skipped(String cause) {
+        return new ComparisonStatus(Standing.CLEARED, cause);
+    }
+
+    /** Returns why the replica is not ready although it has caught up, or null. */
+    public @Nullable String notReady() {
+        return switch (standing) {
+            case PENDING -> "waits for its state to be compared with the other replicas'";
+            case DIFFERS ->
+                    "has a state that differs from the other replicas', so it votes but answers nothing. If this host runs a new release, roll it back. If this state is right, restart the host once with compare-state-on-open=false; a release that only computes stateHash differently must also raise stateHashVersion";
+            case UNCOMPARED, CLEARED -> null;
+        };
+    }
+}
