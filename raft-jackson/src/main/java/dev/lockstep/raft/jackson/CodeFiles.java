@@ -1,149 +1,211 @@
 package dev.lockstep.raft.jackson;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.File;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.net.URISyntaxException;
+import java.lang.module.ResolvedModule;
+import java.net.URI;
 import java.net.URL;
 import java.net.URLClassLoader;
-import java.nio.file.FileVisitOption;
+import java.net.URLDecoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.CodeSource;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
-import java.util.stream.Stream;
-import java.util.zip.CRC32;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipFile;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hashes the files that an application's classes come from. Paths, times and order do not count, so
- * equal builds have equal hashes wherever they are installed. This class is thread-safe.
+ * Finds and hashes the files that an application's classes can come from. Paths, times and order do
+ * not count, so equal builds have equal hashes wherever they are installed. Code that cannot be
+ * found has a hash that no other process has. {@link #hash} is thread-safe.
  */
 final class CodeFiles {
+    /** Names the build, for code that cannot be found. */
+    static final String BUILD_PROPERTY = "dev.lockstep.build";
+
     private static final Logger LOG = LoggerFactory.getLogger(JsonCodecs.class);
+
+    /** An entry of a local archive, as the JDK, Spring Boot and Tomcat write it. */
+    private static final Pattern NESTED =
+            Pattern.compile("(?:jar:|war:)*(?:file|nested):(.+?)(?:!/|/!|\\*/|\\^/).*");
 
     /**
      * Files are read once per class loader, because a redeployed application reuses their paths.
      */
-    private static final Map<@Nullable ClassLoader, Map<Path, Long>> HASHES = new WeakHashMap<>();
+    private static final Map<ClassLoader, Loaded> LOADED = new WeakHashMap<>();
+
+    private static final class Loaded {
+        final Map<Path, CodeLocation> locations = new HashMap<>();
+        final long unknownCode = ThreadLocalRandom.current().nextLong();
+        boolean warned;
+    }
+
+    private final Set<Long> hashes = new HashSet<>();
+    private final Set<Path> paths = new HashSet<>();
+    private final Set<ClassLoader> loaders = new HashSet<>();
+    private final Set<ModuleLayer> layers = new HashSet<>();
 
     private CodeFiles() {}
 
-    /** Hashes the classes, their jars or top-level packages, and the jars that they can use. */
+    /** Hashes all code that the classes can use, apart from the JDK. */
     static synchronized long hash(Set<Class<?>> classes) {
-        Set<Long> hashes = new HashSet<>();
-        Set<@Nullable ClassLoader> loaders = new HashSet<>();
-        for (Class<?> type : classes) {
-            ClassLoader loader = type.getClassLoader();
-            Map<Path, Long> known = HASHES.computeIfAbsent(loader, unused -> new HashMap<>());
-            if (loaders.add(loader)) {
-                libraries(loader)
-                        .forEach(
-                                jar ->
-                                        hashes.add(
-                                                known.computeIfAbsent(
-                                                        jar, file -> hashFiles(file, 0))));
+        CodeFiles files = new CodeFiles();
+        if (!classes.isEmpty()) {
+            files.addClassPath();
+            files.addLayer(ModuleLayer.boot());
+        }
+        classes.forEach(type -> files.addLayer(type.getModule().getLayer()));
+        classes.forEach(type -> files.addLoader(type.getClassLoader()));
+        classes.forEach(files::addSource);
+        return files.hashes.stream().mapToLong(Long::longValue).sum();
+    }
+
+    /** The launcher has expanded any wildcards. An empty entry is the working directory. */
+    private void addClassPath() {
+        String classPath = System.getProperty("java.class.path", "");
+        if (classPath.isEmpty() && System.getProperty("jdk.module.main") != null) {
+            return;
+        }
+        for (String entry : classPath.split(File.pathSeparator, -1)) {
+            File file = new File(entry).getAbsoluteFile();
+            if (file.exists()) {
+                try { // the JDK resolves links before it follows a manifest
+                    addPath(file.getCanonicalFile().toPath(), ClassLoader.getSystemClassLoader());
+                } catch (IOException e) {
+                    addUnknown(entry + " (" + e + ")", ClassLoader.getSystemClassLoader());
+                }
             }
-            CodeSource source = type.getProtectionDomain().getCodeSource();
-            Path location = source == null ? null : pathOf(source.getLocation());
-            int dot = type.getName().indexOf('.');
+        }
+    }
+
+    private void addLayer(@Nullable ModuleLayer layer) {
+        if (layer == null || !layers.add(layer)) {
+            return;
+        }
+        layer.parents().forEach(this::addLayer);
+        for (ResolvedModule module : layer.configuration().modules()) {
+            ClassLoader loader = layer.findLoader(module.name());
+            URI location = module.reference().location().orElse(null);
+            if (loader == null || isOfJdk(module.name())) {
+                continue;
+            }
             if (location == null) {
-                hashes.add(hashClassFile(type));
-            } else if (dot > 0 && Files.isDirectory(location)) { // the rest of it may hold data
-                hashes.add(
-                        known.computeIfAbsent(
-                                location.resolve(type.getName().substring(0, dot)),
-                                tree -> hashFiles(tree, Integer.MAX_VALUE)));
+                addUnknown("the module " + module.name(), loader);
+            } else if ("jrt".equals(location.getScheme())) { // linked into the runtime image
+                addPath(Path.of(location), loader);
             } else {
-                hashes.add(known.computeIfAbsent(location, file -> hashFiles(file, 1)));
+                addUrl(location.toString(), loader, true);
             }
         }
-        return hashes.stream().mapToLong(Long::longValue).sum();
     }
 
-    private static List<Path> libraries(@Nullable ClassLoader loader) {
-        List<@Nullable Path> paths = new ArrayList<>();
-        for (String entry :
-                System.getProperty("java.class.path", "").split(File.pathSeparator, -1)) {
-            if (new File(entry).isFile()) {
-                paths.add(Path.of(entry));
-            }
-        }
-        ModuleLayer.boot()
-                .configuration()
-                .modules()
-                .forEach(
-                        module ->
-                                module.reference()
-                                        .location()
-                                        .filter(uri -> "file".equals(uri.getScheme()))
-                                        .ifPresent(uri -> paths.add(Path.of(uri))));
-        for (ClassLoader each = loader; each != null; each = each.getParent()) {
-            if (each instanceof URLClassLoader listing) {
-                Stream.of(listing.getURLs()).forEach(url -> paths.add(pathOf(url)));
-            }
-        }
-        return paths.stream().filter(path -> path != null && Files.isRegularFile(path)).toList();
+    private static boolean isOfJdk(String module) {
+        return module.startsWith("java.") || module.startsWith("jdk.");
     }
 
-    private static @Nullable Path pathOf(@Nullable URL url) {
+    private void addLoader(@Nullable ClassLoader loader) {
+        if (loader == null || !loaders.add(loader)) {
+            return;
+        }
+        addLoader(loader.getParent());
+        if (loader instanceof URLClassLoader listing) {
+            for (URL url : listing.getURLs()) {
+                addUrl(url.toString(), loader, false);
+            }
+        } else if (!loadsOnlyClassPathOrLayer(loader)) {
+            addUnknown("the classes of a " + loader.getClass().getName(), loader);
+        }
+    }
+
+    private boolean loadsOnlyClassPathOrLayer(ClassLoader loader) {
+        String type = loader.getClass().getName();
+        return type.startsWith("jdk.internal.loader.ClassLoaders$")
+                || (type.equals("jdk.internal.loader.Loader")
+                        && layers.stream()
+                                .flatMap(layer -> layer.modules().stream())
+                                .anyMatch(module -> loader.equals(module.getClassLoader())));
+    }
+
+    /** A loader may define classes from places that it does not list. */
+    private void addSource(Class<?> type) {
+        ClassLoader loader = type.getClassLoader();
+        if (loader == null || type.getModule().isNamed()) {
+            return;
+        }
+        CodeSource source = type.getProtectionDomain().getCodeSource();
+        if (source != null && source.getLocation() != null) {
+            addUrl(source.getLocation().toString(), loader, true);
+        } else if (type.isRecord()) { // other classes may be generated proxies
+            addUnknown(type.getName(), loader);
+        }
+    }
+
+    private void addUrl(String url, ClassLoader loader, boolean required) {
+        Path path = pathOf(url);
+        if (path != null && Files.exists(path)) {
+            addPath(path, loader);
+        } else if (path == null || required || !url.startsWith("file:")) {
+            addUnknown(url, loader);
+        }
+    }
+
+    /** Returns the local file that a URL names or points into, if it does. */
+    private static @Nullable Path pathOf(String url) {
+        Matcher nested = NESTED.matcher(url);
+        boolean plain = url.startsWith("file:");
+        if (!plain && !nested.matches()) {
+            return null;
+        }
+        String path = plain ? url.substring("file:".length()) : nested.group(1);
+        path = path.replaceFirst("^//(localhost)?/", "/");
         try {
-            return url != null && url.getProtocol().equals("file") ? Path.of(url.toURI()) : null;
-        } catch (URISyntaxException | IllegalArgumentException notLocal) {
+            // URI would refuse characters that class loaders accept, such as a space.
+            return new File(URLDecoder.decode(path.replace("+", "%2B"), UTF_8)).toPath();
+        } catch (IllegalArgumentException malformed) {
             return null;
         }
     }
 
-    /** Hashes a file, or the class files in a directory. */
-    private static long hashFiles(Path root, int depth) {
-        try (Stream<Path> files = Files.walk(root, depth, FileVisitOption.FOLLOW_LINKS)) {
-            long hash = 0;
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
-                if (file.equals(root) && file.toString().matches("(?i).*\\.(jar|war|zip)")) {
-                    try (ZipFile jar = new ZipFile(file.toFile())) {
-                        hash += jar.stream().mapToLong(ZipEntry::getCrc).sum();
-                    }
-                } else if (file.equals(root) || file.toString().endsWith(".class")) {
-                    hash += checksum(Files.readAllBytes(file));
-                }
-            }
-            return hash;
-        } catch (IOException | UncheckedIOException e) {
-            return unreadable(root, e);
+    private void addPath(Path path, ClassLoader loader) {
+        if (!paths.add(path.toAbsolutePath().normalize())) {
+            return;
+        }
+        CodeLocation location = loaded(loader).locations.computeIfAbsent(path, CodeLocation::read);
+        if (location.problem() != null) {
+            addUnknown(path + " (" + location.problem() + ")", loader);
+        }
+        hashes.add(location.hash());
+        location.classPath().forEach(url -> addUrl(url, loader, false));
+    }
+
+    private void addUnknown(String code, ClassLoader loader) {
+        String build = System.getProperty(BUILD_PROPERTY, "");
+        if (!build.isEmpty()) {
+            hashes.add(StateDigest.ofText(build));
+            return;
+        }
+        Loaded loaded = loaded(loader);
+        hashes.add(loaded.unknownCode);
+        if (!loaded.warned) {
+            loaded.warned = true;
+            LOG.warn(
+                    "Cannot read {}, so members cannot tell whether they run the same code. Each of them will decode a command before it enters the log, which adds a round trip per batch. To avoid this, set the system property {} to a value that changes with every build",
+                    code,
+                    BUILD_PROPERTY);
         }
     }
 
-    private static long hashClassFile(Class<?> type) {
-        try (InputStream in =
-                type.getResourceAsStream("/" + type.getName().replace('.', '/') + ".class")) {
-            return in == null ? 0 : checksum(in.readAllBytes());
-        } catch (IOException e) {
-            return unreadable(type, e);
-        }
-    }
-
-    private static long checksum(byte[] bytes) {
-        CRC32 crc = new CRC32();
-        crc.update(bytes);
-        return crc.getValue();
-    }
-
-    private static long unreadable(Object source, Exception cause) {
-        LOG.warn(
-                "Could not read {}. If a deploy changes only that, commands with newly accepted values are not held back: {}",
-                source,
-                cause.toString());
-        return 0;
+    private static Loaded loaded(ClassLoader loader) {
+        return LOADED.computeIfAbsent(loader, unused -> new Loaded());
     }
 }
