@@ -65,7 +65,7 @@ final class Remedies {
             case STORAGE_FAILED ->
                     "Repair or mount the disk, and restart the node. If errors persist and the groups serve without this node, replace the node.";
             case STATE_DIVERGED ->
-                    "Look for nondeterminism, different code versions, a changed stateHash without a new stateHashVersion, or faulty memory. Copy this node's directory, because the majority may be the wrong side. Only if it is right, run 'lockstep reset NODE --group GROUP'. A restart is not enough.";
+                    "Look for nondeterminism, different code versions, a changed stateHash without a new stateHashVersion, or faulty memory. Copy this node's directory and any store, because the majority may be the wrong side. Only if it is right, run 'lockstep reset NODE --group GROUP'. A restart is not enough.";
             case STATE_MISMATCH ->
                     "Open the group with the store that belongs to this directory, or run 'lockstep reset NODE --group GROUP'.";
             case STATE_MACHINE_FAILED ->

@@ -97,7 +97,8 @@ public final class DivergenceGuard {
                                     + "stateHashVersion, or be deployed with "
                                     + "compare-state-on-open=false. This replica has stopped. It "
                                     + "may still be the right one, if the majority runs a faulty "
-                                    + "release, so copy its directory and find out with Replay. "
+                                    + "release, so copy its directory and any store, and find out "
+                                    + "with Replay. "
                                     + "Only if the majority is right, correct this host's release "
                                     + "and run 'lockstep reset NODE --group GROUP'.");
         };

@@ -32,7 +32,8 @@ public final class ApplyFaults {
                         + group
                         + "\").open(...).runTo("
                         + at.index()
-                        + "). See docs/guides/replay.md, also for rolling out the fix.");
+                        + "). A durable state machine needs a copy of its store. See "
+                        + "docs/guides/replay.md, also for rolling out the fix.");
     }
 
     static Fault dataUnreadable(GroupId group, boolean isRestored, Throwable cause) {
