@@ -622,6 +622,8 @@ public final class Applier {
         } catch (Throwable e) { // as with a query, no state has changed
             JvmErrors.rethrowOutOfMemory(e);
             return HashOffer.THROWS;
+        } finally {
+            load.progressed(clock.nanoTime());
         }
     }
 

@@ -6,6 +6,7 @@ import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.HardState;
@@ -22,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 /** Formats effects and messages for scenario files, briefly and without random values. */
 final class EffectText {
     private static final List<String> STREAM_FIELDS = List.of("stream", "position", "after");
+
+    private static final List<String> USUAL_VALUES =
+            List.of(EntryKind.COMMAND.name(), Standing.CLEARED.name());
 
     private EffectText() {}
 
@@ -69,7 +73,7 @@ final class EffectText {
                     message instanceof ForwardProposal
                             && STREAM_FIELDS.contains(component.getName())
                             && value.equals("0");
-            if (!unusedStreamField && !value.equals(EntryKind.COMMAND.name())) { // the usual kind
+            if (!unusedStreamField && !USUAL_VALUES.contains(value)) {
                 parts.add(component.getName() + "=" + value);
             }
         }
