@@ -302,7 +302,7 @@ public final class RaftCore {
             state.divergence().hashed(hashed.hash());
             roles.current().onStateHash(hashed.hash());
         } else if (event instanceof Event.StandingChanged changed) {
-            onStandingChanged(changed.standing());
+            onStandingChanged(changed);
         } else if (event instanceof Event.SpaceChanged changed) {
             storage.onSpaceChanged(changed.space());
         } else if (event instanceof Event.WriteRefused unwritten) {
@@ -342,8 +342,8 @@ public final class RaftCore {
         }
     }
 
-    private void onStandingChanged(Standing standing) {
-        state.health.standing(standing);
+    private void onStandingChanged(Event.StandingChanged changed) {
+        state.health.standing(changed.standing(), changed.openedIndex());
         roles.current().onActivity(null, false); // the leader must learn of it from a heartbeat
     }
 
@@ -645,7 +645,7 @@ public final class RaftCore {
 
     /** Sets the standing with which the replica opens. Called before any event. */
     public void openWith(Standing standing) {
-        state.health.standing(standing);
+        state.health.standing(standing, 0);
     }
 
     /** Returns what the comparisons after an index say about a replica. Only a leader knows. */

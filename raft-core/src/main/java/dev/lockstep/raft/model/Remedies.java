@@ -69,7 +69,7 @@ final class Remedies {
             case STATE_MISMATCH ->
                     "Open the group with the store that belongs to this directory, or run 'lockstep reset NODE --group GROUP'.";
             case STATE_MACHINE_FAILED ->
-                    "Fix the state machine in the same way on all nodes, or repair its store, then restart. Replay reproduces a failed command from a stopped host's directory (docs/guides/replay.md). Restart all halted nodes before you wait for readiness.";
+                    "If only a new release fails, roll it back. Otherwise fix the state machine in the same way on all nodes, or repair its store, then restart. Replay reproduces a failed command from a stopped host's directory (docs/guides/replay.md). Restart all halted nodes before you wait for readiness.";
             case BUG -> "Restart the node, and report the fault with its log.";
             case JVM_ERROR ->
                     "Restart the process. If the error recurs, check the memory limits and the class path.";

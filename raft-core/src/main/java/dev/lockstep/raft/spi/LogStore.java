@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -279,19 +280,20 @@ public interface LogStore extends AutoCloseable {
      * answers nothing. {@link #remove} clears the record. Called on the log thread, and again after
      * a failure. The default stores nothing, so that a restart forgets the difference.
      *
+     * @param scheme that of the hash which differs, or empty to clear the record
      * @throws IOException if the record may not be durable
      * @since 0.6
      */
-    default void recordDifference(GroupId group, boolean differs) throws IOException {}
+    default void recordDifference(GroupId group, OptionalLong scheme) throws IOException {}
 
     /**
-     * Returns what {@link #recordDifference} has last stored, or false (the default) if nothing.
-     * Called on the log thread.
+     * Returns what {@link #recordDifference} has last stored, or an empty value (the default) if
+     * nothing. Called on the log thread.
      *
      * @since 0.6
      */
-    default boolean hasRecordedDifference(GroupId group) {
-        return false;
+    default OptionalLong recordedDifference(GroupId group) {
+        return OptionalLong.empty();
     }
 
     /**

@@ -378,9 +378,9 @@ class StateComparisonTest {
     @Test
     void leaderServesIfBothReplicasHaveJustOpened() {
         CoreProbe leader = leaderOf(2);
-        leader.event(new Event.StandingChanged(Standing.PENDING));
+        leader.event(new Event.StandingChanged(Standing.PENDING, 0));
         own(leader, RIGHT);
-        leader.receive(2, new StateReport(TERM, OTHER_MACHINE, Standing.PENDING));
+        leader.receive(2, new StateReport(TERM, OTHER_MACHINE, Standing.PENDING, 0));
 
         assertThat(leader.core.standing(id(1), 0)).isEqualTo(Standing.UNCOMPARED);
         assertThat(leader.core.standing(id(2), 0)).isEqualTo(Standing.DIFFERS);
@@ -403,8 +403,8 @@ class StateComparisonTest {
         leader.event(new Event.Disconnected(id(4).node()));
         leader.event(new Event.Disconnected(id(5).node()));
         own(leader, RIGHT);
-        leader.receive(2, new StateReport(TERM, OTHER_MACHINE, Standing.DIFFERS));
-        leader.receive(3, new StateReport(TERM, OTHER_MACHINE, Standing.PENDING));
+        leader.receive(2, new StateReport(TERM, OTHER_MACHINE, Standing.DIFFERS, 0));
+        leader.receive(3, new StateReport(TERM, OTHER_MACHINE, Standing.PENDING, 0));
 
         assertThat(leader.core.standing(id(3), 0)).isEqualTo(Standing.DIFFERS);
     }
@@ -423,7 +423,7 @@ class StateComparisonTest {
     @Test
     void differingFollowerIgnoresARequestToCampaign() {
         CoreProbe follower = followerOfTwo();
-        follower.event(new Event.StandingChanged(Standing.DIFFERS));
+        follower.event(new Event.StandingChanged(Standing.DIFFERS, 0));
 
         follower.receive(2, new TimeoutNow(TERM));
 
@@ -433,7 +433,7 @@ class StateComparisonTest {
     @Test
     void followerThatAwaitsItsComparisonReportsNoPriority() {
         CoreProbe follower = CoreProbe.follower(3, TERM, 1, 2);
-        follower.event(new Event.StandingChanged(Standing.PENDING));
+        follower.event(new Event.StandingChanged(Standing.PENDING, 0));
 
         follower.receive(2, new Heartbeat(TERM, 0, 0));
 

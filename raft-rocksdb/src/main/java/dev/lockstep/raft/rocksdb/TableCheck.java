@@ -97,9 +97,14 @@ final class TableCheck {
             return noneDecodes;
         }
         return switch (record.coverage()) {
-            case ALL -> true;
+            case ALL ->
+                    record.mayBeUnreadableBy(tables)
+                            || failures.size() == sampled
+                            || !failures.stream().allMatch(RowFailure::mayBeOneWay);
             case SAMPLE ->
-                    failures.size() * OVERLOOKED_ONE_IN >= sampled
+                    failures.stream().filter(each -> !each.mayBeOneWay()).count()
+                                            * OVERLOOKED_ONE_IN
+                                    >= sampled
                             || record.mayBeUnreadableBy(tables);
             case SOME -> noneDecodes && record.mayBeUnreadableBy(tables);
             case IMPORTED -> false;

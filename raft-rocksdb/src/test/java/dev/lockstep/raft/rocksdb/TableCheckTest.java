@@ -84,6 +84,21 @@ class TableCheckTest {
     }
 
     @Test
+    void keyThatWasNeverDecodableHaltsNothing() throws IOException {
+        Codec<String> keys = Codec.of(Payload::of, bytes -> bytes.asString().substring(2));
+        Table<String, String> table = Table.of("plans", keys, Table.STRING);
+        run(tx -> tx.put(table, "long", "x"), table);
+        run(
+                tx -> {
+                    tx.put(table, "longer", "x");
+                    tx.put(table, "a", "y");
+                },
+                table);
+
+        run(tx -> assertThat(tx.get(table, "a")).isEqualTo("y"), table);
+    }
+
+    @Test
     void onlyAnIncompatibleChangeDecodesEveryRowAndOnlyOnce() throws IOException {
         run(fill(free, "free"), free);
         starts(both);

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.core.divergence;
 
 import dev.lockstep.raft.core.event.Effect.StatesCompared.Outcome;
-import dev.lockstep.raft.message.Standing;
+import dev.lockstep.raft.message.StateReport;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.StateHash;
@@ -20,7 +20,7 @@ final class HashRound {
     final long index;
 
     private final TreeMap<ReplicaId, StateHash> reports = new TreeMap<>();
-    private final TreeMap<ReplicaId, Standing> standings = new TreeMap<>();
+    private final TreeMap<ReplicaId, StateReport> messages = new TreeMap<>();
 
     /** What was last announced, or null. */
     @Nullable Outcome outcome;
@@ -32,18 +32,18 @@ final class HashRound {
         this.index = index;
     }
 
-    void add(ReplicaId from, StateHash hash, Standing standing) {
-        reports.put(from, hash);
-        standings.put(from, standing);
+    void add(ReplicaId from, StateReport report) {
+        reports.put(from, report.hash());
+        messages.put(from, report);
     }
 
     @Nullable StateHash of(ReplicaId replica) {
         return reports.get(replica);
     }
 
-    /** Returns the standing that a replica has reported with its hash. */
-    Standing standingOf(ReplicaId replica) {
-        return Objects.requireNonNull(standings.get(replica));
+    /** Returns the whole report of a replica that has reported. */
+    StateReport reportOf(ReplicaId replica) {
+        return Objects.requireNonNull(messages.get(replica));
     }
 
     /** Returns the replicas that have reported, in order. */

@@ -10,6 +10,7 @@ import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.TermState;
 import dev.lockstep.raft.message.Standing;
+import dev.lockstep.raft.message.StateReport;
 import dev.lockstep.raft.message.StateVerdict;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.ReplicaId;
@@ -78,12 +79,13 @@ public final class StateComparison {
     }
 
     /** Records a member's hash; ignores non-members. */
-    public void report(ReplicaId from, StateHash hash, Standing standing) {
+    public void report(ReplicaId from, StateReport report) {
+        StateHash hash = report.hash();
         if (!configurations.membership().contains(from)) {
             return;
         }
         HashRound round = rounds.computeIfAbsent(hash.index(), HashRound::new);
-        round.add(from, hash, standing);
+        round.add(from, report);
         // Frequent comparisons of the log must not displace a slow one of the state.
         List<HashRound> alike =
                 rounds.values().stream()
@@ -312,20 +314,23 @@ public final class StateComparison {
         if (rivals.isEmpty()) {
             return Standing.CLEARED;
         }
-        // Of two that are equally trusted, neither is known to be right, and the leader serves.
-        int tie = replica.equals(env.self()) ? 1 : 0;
-        Standing trust = trust(replica, round);
-        return rivals.stream().anyMatch(rival -> trust(rival, round).compareTo(trust) >= tie)
+        // A deploy suggests that the one that opened later is wrong. In any case one must serve.
+        Comparator<ReplicaId> rank =
+                Comparator.comparing((ReplicaId each) -> trust(each, round))
+                        .thenComparingLong(each -> -round.reportOf(each).openedIndex())
+                        .thenComparing(env.self()::equals);
+        return rivals.stream().anyMatch(rival -> rank.compare(rival, replica) >= 0)
                 ? Standing.DIFFERS
                 : Standing.UNCOMPARED;
     }
 
     /** An answer may not have reached the replica yet, and 0.5 reports no standing. */
     private Standing trust(ReplicaId replica, HashRound round) {
-        Standing reported = round.standingOf(replica);
+        StateReport report = round.reportOf(replica);
+        boolean tellsNothing = report.standing() == Standing.CLEARED && report.openedIndex() == 0;
         Standing answer = answers.get(replica);
-        return answer == Standing.DIFFERS || (answer != null && reported == Standing.CLEARED)
+        return answer == Standing.DIFFERS || (answer != null && tellsNothing)
                 ? answer
-                : reported;
+                : report.standing();
     }
 }

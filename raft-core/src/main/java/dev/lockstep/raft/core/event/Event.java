@@ -169,8 +169,12 @@ public sealed interface Event {
     /** The state machine applied a comparison entry and computed this hash. */
     record Hashed(StateHash hash) implements Event {}
 
-    /** This replica has another standing. Initially it is cleared. */
-    record StandingChanged(Standing standing) implements Event {}
+    /**
+     * This replica has another standing. Initially it is cleared.
+     *
+     * @param openedIndex the index at which it opened, or 0 if it needed no comparison
+     */
+    record StandingChanged(Standing standing, long openedIndex) implements Event {}
 
     /** The host's free-space status for the log changed. Initially there is enough. */
     record SpaceChanged(LogRoom space) implements Event {}

@@ -49,6 +49,9 @@ public final class Reconfiguration {
 
         /** Asks a voter to start an election immediately. */
         void askToCampaign(ReplicaId replica);
+
+        /** Returns whether the leader's own state has failed a comparison. */
+        boolean differs();
     }
 
     private final Environment env;
@@ -171,6 +174,14 @@ public final class Reconfiguration {
         if (refusal == null) {
             refusal = quorumMissing(plan.target());
         }
+        if (refusal == null
+                && !hasTrustedVoter(plan.target())
+                && hasTrustedVoter(current.membership())) {
+            refusal =
+                    "every remaining full voter has a state that differs, and could answer nothing."
+                            + " If that state is right, first restart its host with"
+                            + " compare-state-on-open=false";
+        }
         if (refusal == null) {
             requestPending = true;
             requestId = id;
@@ -206,6 +217,21 @@ public final class Reconfiguration {
                 ? null
                 : "this leader has not committed an entry of its own term yet; try "
                         + "again in a moment";
+    }
+
+    /** Returns whether there is a full voter whose state is not known to differ. */
+    private boolean hasTrustedVoter(Membership membership) {
+        for (ReplicaId voter : membership.voters()) {
+            Progress follower = followers.of(voter);
+            boolean differs =
+                    voter.equals(env.self())
+                            ? leader.differs()
+                            : follower != null && follower.differs();
+            if (!voter.isWitness() && !differs) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Refuses a change after which the group could not commit. */

@@ -20,7 +20,6 @@ import dev.lockstep.raft.message.RequestSleep;
 import dev.lockstep.raft.message.Resignation;
 import dev.lockstep.raft.message.SleepReply;
 import dev.lockstep.raft.message.Standing;
-import dev.lockstep.raft.message.StateReport;
 import dev.lockstep.raft.message.StateVerdict;
 import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.model.Fault;
@@ -509,8 +508,7 @@ public final class Follower extends RoleState {
     public void onStateHash(StateHash hash) {
         ReplicaId leader = state.knownLeader.replica();
         if (leader != null) {
-            state.outbox.send(
-                    leader, new StateReport(state.terms.current(), hash, state.health.standing()));
+            state.outbox.send(leader, report(hash));
         }
     }
 

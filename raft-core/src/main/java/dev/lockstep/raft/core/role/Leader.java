@@ -501,6 +501,11 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         return (transfer != null && !transfer.isWaiting()) || reconfiguration.isRetiring();
     }
 
+    @Override
+    public boolean differs() {
+        return state.health.differs();
+    }
+
     /** A leader whose state differs takes no commands, because their results would be its own. */
     public boolean appendsProposals() {
         return !defersProposals() && !state.health.differs();
@@ -581,7 +586,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
 
     @Override
     public void onStateHash(StateHash hash) {
-        comparison().report(state.env.self(), hash, state.health.standing());
+        comparison().report(state.env.self(), report(hash));
     }
 
     /** Created on first use, to keep idle groups small. */
@@ -607,7 +612,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         if (message instanceof ForwardProposal) {
             noteClient(from);
         } else if (message instanceof StateReport report) {
-            comparison().report(from, report.hash(), report.standing());
+            comparison().report(from, report);
         } else if (message instanceof RequestReadIndex request) {
             noteClient(from);
             onRead(new Ticket(from, request.id()), request.byLease());

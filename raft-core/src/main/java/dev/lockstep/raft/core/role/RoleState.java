@@ -9,6 +9,7 @@ import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ReachProbe;
+import dev.lockstep.raft.message.StateReport;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.MembershipChange;
@@ -150,6 +151,11 @@ public abstract sealed class RoleState
 
     /** Called when this replica has computed a state hash. */
     public void onStateHash(StateHash hash) {}
+
+    final StateReport report(StateHash hash) {
+        return new StateReport(
+                state.terms.current(), hash, state.health.standing(), state.health.openedIndex());
+    }
 
     /** Called when a member needs an entry that has been compacted from this log. */
     void onSnapshotNeeded(ReplicaId from) {}

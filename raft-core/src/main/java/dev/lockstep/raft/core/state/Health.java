@@ -29,6 +29,7 @@ public final class Health {
 
     private boolean draining;
     private Standing standing = Standing.CLEARED;
+    private long openedIndex;
 
     public final TransferBackoff transfers;
     public final DiskMonitor disk;
@@ -88,7 +89,13 @@ public final class Health {
         return standing;
     }
 
-    public void standing(Standing now) {
+    /** Returns the index at which the replica opened, or 0 without an opening comparison. */
+    public long openedIndex() {
+        return openedIndex;
+    }
+
+    public void standing(Standing now, long openedIndex) {
+        this.openedIndex = openedIndex;
         standing = now;
     }
 

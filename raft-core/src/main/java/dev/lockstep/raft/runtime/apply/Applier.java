@@ -184,11 +184,6 @@ public final class Applier {
         comparesOnOpen = compares;
     }
 
-    /** Returns whether the state machine's hasher has a scheme of its own. Thread-safe. */
-    public boolean hasHashScheme() {
-        return hashing != null && hashing.hasScheme();
-    }
-
     /** Returns what runs the state machine's hasher, or null if it has none. */
     public @Nullable StateHashing hashing() {
         return hashing;

@@ -103,10 +103,6 @@ public final class StateHashing {
         this.hashed = hashed;
     }
 
-    boolean hasScheme() {
-        return hasher.scheme() != 0;
-    }
-
     /** Returns whether a request would have to wait for an earlier one. Thread-safe. */
     public boolean isBusy() {
         return busy || awaitsBudget;

@@ -23,7 +23,9 @@ public final class ComparisonCheck {
         groups.forEach(
                 (name, view) -> {
                     ComparisonStatus status = view.comparison();
-                    if (status.cause() != null && view.roleView().fault() == null) {
+                    if (status.cause() != null
+                            && view.roleView().fault() == null
+                            && view.stateDifference() == null) {
                         byCause.computeIfAbsent(status, unused -> new ArrayList<>()).add(name);
                     }
                 });
@@ -47,7 +49,7 @@ public final class ComparisonCheck {
                         : HostFinding.warning(
                                 NAME,
                                 message,
-                                "Start the other voters, or finish the deploy; the comparison then runs by itself. Until then a release that changes a command's effect is not noticed, so test it with UpgradeCheck.");
+                                "If any node reports STATES_DIFFER, stop the deploy and keep this replica. Otherwise the comparison runs by itself once another voter with the same state types is up. Until then a release that changes a command's effect is not noticed, so test it with UpgradeCheck.");
         return finding.inGroup(groups.get(0));
     }
 }

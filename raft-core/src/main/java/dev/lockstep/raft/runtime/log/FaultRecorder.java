@@ -13,6 +13,7 @@ import dev.lockstep.raft.spi.LogStore;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -40,8 +41,8 @@ public final class FaultRecorder {
     private final Map<GroupId, Finding> ofReplicas = new HashMap<>();
     private @Nullable Finding ofDirectory;
 
-    /** The results of comparisons that are not durable yet: whether each replica differs. */
-    private final Map<GroupId, Boolean> differences = new HashMap<>();
+    /** The results of comparisons that are not durable yet. */
+    private final Map<GroupId, OptionalLong> differences = new HashMap<>();
 
     /** The groups removed since {@link #ofDirectory} was found, to which it no longer applies. */
     private final Set<GroupId> removed = new HashSet<>();
@@ -112,21 +113,21 @@ public final class FaultRecorder {
         return finding.report();
     }
 
-    /** Records whether a replica's state has failed a comparison, and retries until that works. */
-    public synchronized void recordDifference(GroupId group, boolean differs) {
-        differences.put(group, differs);
+    /** Calls {@link LogStore#recordDifference}, and retries until that works. */
+    public synchronized void recordDifference(GroupId group, OptionalLong scheme) {
+        differences.put(group, scheme);
         logLoop.execute(() -> writeDifference(group, false));
     }
 
     private void writeDifference(GroupId group, boolean isRetry) {
-        Boolean differs = unwrittenDifference(group);
-        if (differs == null) {
+        OptionalLong scheme = unwrittenDifference(group);
+        if (scheme == null) {
             return;
         }
         try {
-            store.recordDifference(group, differs);
+            store.recordDifference(group, scheme);
             synchronized (this) {
-                differences.remove(group, differs);
+                differences.remove(group, scheme);
             }
         } catch (Throwable e) {
             JvmErrors.rethrow(e);
@@ -141,14 +142,15 @@ public final class FaultRecorder {
         }
     }
 
-    private synchronized @Nullable Boolean unwrittenDifference(GroupId group) {
+    @SuppressWarnings("NullableOptional") // an empty value is a record too
+    private synchronized @Nullable OptionalLong unwrittenDifference(GroupId group) {
         return differences.get(group);
     }
 
-    /** Returns whether a replica's state has failed a comparison. Called on the log loop. */
-    public boolean hasDifference(GroupId group) {
-        Boolean differs = unwrittenDifference(group);
-        return differs == null ? store.hasRecordedDifference(group) : differs;
+    /** Returns the latest difference, durable or not. Called on the log loop. */
+    public OptionalLong difference(GroupId group) {
+        OptionalLong scheme = unwrittenDifference(group);
+        return scheme == null ? store.recordedDifference(group) : scheme;
     }
 
     /** Returns the report of a fault that this process found for the group, or null. */

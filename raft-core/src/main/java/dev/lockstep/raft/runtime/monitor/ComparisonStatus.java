@@ -7,20 +7,24 @@ import org.jspecify.annotations.Nullable;
  * The result so far of a replica's opening comparison.
  *
  * @param cause why the state has not been compared, or null if it has been or will be
+ * @param scheme that of the hash which has differed, if one has
  */
-public record ComparisonStatus(Standing standing, @Nullable String cause) {
-    public static final ComparisonStatus PENDING = new ComparisonStatus(Standing.PENDING, null);
-    public static final ComparisonStatus DIFFERS = new ComparisonStatus(Standing.DIFFERS, null);
-    public static final ComparisonStatus CLEARED = new ComparisonStatus(Standing.CLEARED, null);
+public record ComparisonStatus(Standing standing, @Nullable String cause, long scheme) {
+    public static final ComparisonStatus PENDING = new ComparisonStatus(Standing.PENDING, null, 0);
+    public static final ComparisonStatus CLEARED = new ComparisonStatus(Standing.CLEARED, null, 0);
+
+    public static ComparisonStatus differs(long scheme) {
+        return new ComparisonStatus(Standing.DIFFERS, null, scheme);
+    }
 
     /** Returns the status of a replica that will be compared once that is possible. */
     public static ComparisonStatus uncompared(String cause) {
-        return new ComparisonStatus(Standing.UNCOMPARED, cause);
+        return new ComparisonStatus(Standing.UNCOMPARED, cause, 0);
     }
 
     /** Returns the status of a replica whose application wants no comparison. */
     public static ComparisonStatus skipped(String cause) {
-        return new ComparisonStatus(Standing.CLEARED, cause);
+        return new ComparisonStatus(Standing.CLEARED, cause, 0);
     }
 
     /** Returns why the replica is not ready although it has caught up, or null. */
@@ -28,7 +32,7 @@ public record ComparisonStatus(Standing standing, @Nullable String cause) {
         return switch (standing) {
             case PENDING -> "waits for its state to be compared with the other replicas'";
             case DIFFERS ->
-                    "has a state that differs from the other replicas', so it votes but answers nothing. If this host runs a new release, roll it back. If this state is right, restart the host once with compare-state-on-open=false; a release that only computes stateHash differently must also raise stateHashVersion";
+                    "has a state that differs from the other replicas', so it votes but serves no read, and no write unless another replica leads. If this host runs a new release, roll it back. If this state is right or the other host is lost, restart the host once with compare-state-on-open=false; a release that only computes stateHash differently must also raise stateHashVersion";
             case UNCOMPARED, CLEARED -> null;
         };
     }

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.monitor;
 
 import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Founding;
@@ -204,7 +205,7 @@ public final class GroupView {
 
     /** Returns whether the state has failed a comparison, and has not been accepted since. */
     public boolean hasFailedComparison() {
-        return comparison.equals(ComparisonStatus.DIFFERS);
+        return comparison.standing() == Standing.DIFFERS;
     }
 
     public void diskFull(@Nullable Fault now) {

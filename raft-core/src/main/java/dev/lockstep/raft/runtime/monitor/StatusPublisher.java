@@ -35,6 +35,8 @@ public final class StatusPublisher {
     /** The latest comparison that the view reflects. */
     private long comparedIndex;
 
+    private @Nullable Outcome loggedOutcome;
+
     public StatusPublisher(
             GroupId group, ReplicaId self, GroupView view, RaftListener listener, GroupLogger log) {
         this.group = group;
@@ -118,12 +120,18 @@ public final class StatusPublisher {
                     result.index());
             return;
         }
-        if (outcome.isAlarm()) {
+        boolean isKnown =
+                outcome == Outcome.NO_MAJORITY
+                        && view.stateDifference() != null
+                        && loggedOutcome == outcome;
+        if (outcome.isAlarm() && !isKnown) {
+            loggedOutcome = outcome;
             log.error(
                     LOG,
-                    "{}: {}. See STATE_DIVERGED in the troubleshooting guide. Hashes: {}",
+                    "{}: {}. See {} in the troubleshooting guide. Hashes: {}",
                     group,
                     message,
+                    outcome == Outcome.OUTVOTED ? "STATE_DIVERGED" : "STATES_DIFFER",
                     result.evidence());
         }
         if (result.index() >= comparedIndex) {
@@ -148,7 +156,7 @@ public final class StatusPublisher {
                             + nodes
                             + " has not reported a comparable hash so far";
             case NO_MAJORITY ->
-                    "no majority agrees, so none halts, and responses can be wrong. Look for a release that changes a command's effect, or for nondeterminism in apply, such as a clock or a random value";
+                    "no majority agrees, so none halts, and responses can be wrong unless only one of them answers. Look for a release that changes a command's effect, or for nondeterminism in apply, such as a clock or a random value";
             case OUTVOTED ->
                     "a majority agrees against "
                             + nodes

@@ -32,6 +32,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -220,11 +221,14 @@ public final class GroupOpener {
     private void onRecovered(RecoveredReplica replica, Request request) {
         CommandTracker commands =
                 StoredCommands.find(store, request.group(), replica, request.machine());
-        boolean differs = writer.faults().hasDifference(request.group());
+        OptionalLong differed = writer.faults().difference(request.group());
         request.handle()
                 .context()
                 .view()
-                .comparison(differs ? ComparisonStatus.DIFFERS : ComparisonStatus.CLEARED);
+                .comparison(
+                        differed.isPresent()
+                                ? ComparisonStatus.differs(differed.getAsLong())
+                                : ComparisonStatus.CLEARED);
         if (request.machine() instanceof DurableStateMachine durable) {
             Executor apply = request.handle().context().applyQueue();
             Runnable open = () -> openState(replica, commands, durable, request);

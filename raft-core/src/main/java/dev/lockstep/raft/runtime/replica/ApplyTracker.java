@@ -16,6 +16,7 @@ import dev.lockstep.raft.runtime.turn.CoreLoop;
 import dev.lockstep.raft.runtime.turn.GroupContext;
 import dev.lockstep.raft.runtime.turn.GroupTurn;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +30,7 @@ final class ApplyTracker implements Applier.Listener {
     private final GroupTurn turn;
     private final GroupView view;
     private final ApplyQueue queue;
-    private final Runnable afterHash;
+    private final Consumer<StateHash> afterHash;
     private final ApplyHandoff handoff = new ApplyHandoff();
 
     private long submittedIndex;
@@ -64,7 +65,7 @@ final class ApplyTracker implements Applier.Listener {
             CoreDriver driver,
             GroupContext context,
             AppendedProposals proposals,
-            Runnable afterHash) {
+            Consumer<StateHash> afterHash) {
         this.afterHash = afterHash;
         this.driver = driver;
         this.core = driver.core();
@@ -153,7 +154,7 @@ final class ApplyTracker implements Applier.Listener {
         turn.post(
                 () -> {
                     driver.step(new Event.Hashed(hash));
-                    afterHash.run();
+                    afterHash.accept(hash);
                 });
     }
 }

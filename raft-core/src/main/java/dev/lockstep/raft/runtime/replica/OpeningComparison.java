@@ -7,6 +7,7 @@ import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.apply.StateHashing;
 import dev.lockstep.raft.runtime.logging.Loggers;
@@ -18,6 +19,7 @@ import dev.lockstep.raft.runtime.turn.GroupContext;
 import dev.lockstep.raft.spi.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -28,8 +30,9 @@ import org.slf4j.Logger;
  * stops at the first host.
  *
  * <p>It ends only when the replica is cleared. Until then it asks again whenever the answer may
- * have changed, so a replica that could not be compared is compared later. A difference is recorded
- * on disk, and the absence of the other replicas never ends it. Confined to the core loop.
+ * have changed, so a replica that could not be compared is compared later. It resumes if the leader
+ * finds a difference without a majority. A difference is recorded on disk, and the absence of the
+ * other replicas never ends it. Confined to the core loop.
  */
 final class OpeningComparison {
     private static final Logger LOG = Loggers.of(OpeningComparison.class);
@@ -65,6 +68,12 @@ final class OpeningComparison {
     /** Whether the last question has no final answer, so that the pauses stay short. */
     private boolean isWaiting = true;
 
+    /** Whether the replica is cleared, and has no reason to ask again. */
+    private boolean isOver;
+
+    /** The scheme of the latest hash after the index. */
+    private OptionalLong scheme = OptionalLong.empty();
+
     private long pauseNanos;
 
     // Sums of the intervals between polls, so that a pause of this process does not count.
@@ -92,15 +101,17 @@ final class OpeningComparison {
         this.id = context.nextId();
     }
 
-    void start() {
+    /** Starts the comparison, and returns false if the replica needs none. */
+    boolean start() {
         if (!driver.options().compareStateOnOpen() || driver.options().compareStateEvery() == 0) {
             settle(ComparisonStatus.skipped("an option turns the comparison off"));
-            return;
+            return false;
         }
         if (!core.hasCommands() && core.ownStanding() == Standing.PENDING) {
             settle(ComparisonStatus.CLEARED);
         }
         applier.offersHash(offer -> context.turn().post(() -> onOffer(offer)));
+        return !isOver;
     }
 
     /**
@@ -130,17 +141,31 @@ final class OpeningComparison {
         }
     }
 
+    void hashed(StateHash hash) {
+        scheme = hash.index() > afterIndex ? OptionalLong.of(hash.scheme()) : scheme;
+        askAgain();
+    }
+
     /** Asks again soon, because a comparison has run, or the leader or its peers have changed. */
     void askAgain() {
-        if (nextPoll != null && !isWaiting) {
+        if (nextPoll != null && !isWaiting && !isOver) {
             pauseNanos = 0;
             schedulePoll();
         }
     }
 
+    /** Asks again even if cleared: a release's effect may show only with a later command. */
+    void resume() {
+        if (nextPoll != null && !isWaiting) {
+            isOver = false;
+            pauseNanos = 0;
+            context.turn().post(this::poll);
+        }
+    }
+
     private void poll() {
         long now = driver.nowNanos();
-        if (core.ownStanding() == Standing.CLEARED || context.isClosing() || driver.isStopped()) {
+        if (isOver || context.isClosing() || driver.isStopped()) {
             return;
         }
         ReplicaId leader = driver.announced().leader();
@@ -209,15 +234,32 @@ final class OpeningComparison {
         if (reply.outcome() != ProposalReply.Outcome.DONE
                 || !from.equals(driver.announced().leader())) {
             silentNanos = 0;
-        } else if (ReplyFields.isUnspecific(reply) && applier.hasHashScheme()) {
-            settle(
-                    ComparisonStatus.uncompared(
-                            "the leader runs Lockstep 0.5, which compares only replicas with the"
-                                    + " same state types, and does not tell whether it has"));
+        } else if (ReplyFields.isUnspecific(reply)) {
+            onUnspecificAnswer();
         } else {
             onStanding(ReplyFields.standing(reply));
         }
         return true;
+    }
+
+    /**
+     * A leader of 0.5 says that the state agrees or cannot be compared. That disproves a difference
+     * only if this replica has hashed its state in the way that showed it.
+     */
+    private void onUnspecificAnswer() {
+        silentNanos = 0;
+        ComparisonStatus known = context.view().comparison();
+        if (known.standing() == Standing.DIFFERS
+                && !scheme.equals(OptionalLong.of(known.scheme()))) {
+            isWaiting = false;
+        } else if (scheme.equals(OptionalLong.of(0))) {
+            settle(ComparisonStatus.CLEARED);
+        } else {
+            settle(
+                    ComparisonStatus.uncompared(
+                            "the leader runs Lockstep 0.5, which compares only replicas with the"
+                                    + " same state types, and does not tell whether it has"));
+        }
     }
 
     private void onStanding(Standing standing) {
@@ -225,7 +267,7 @@ final class OpeningComparison {
         switch (standing) {
             case PENDING -> awaitAnswer();
             case UNCOMPARED -> notCompared(NO_PEER);
-            case DIFFERS -> settle(ComparisonStatus.DIFFERS);
+            case DIFFERS -> settle(ComparisonStatus.differs(scheme.orElse(0)));
             case CLEARED -> settle(ComparisonStatus.CLEARED);
         }
     }
@@ -254,25 +296,32 @@ final class OpeningComparison {
     private void settle(ComparisonStatus status) {
         Standing before = core.ownStanding();
         Standing now = status.standing();
-        if ((before == Standing.CLEARED && now != before)
-                || driver.isStopped()
-                || context.isClosing()) {
+        if (driver.isStopped() || context.isClosing()) {
             return;
         }
         isWaiting = false;
+        boolean staysCleared = before == Standing.CLEARED && now == Standing.UNCOMPARED;
+        isOver = now == Standing.CLEARED || staysCleared;
+        if (isOver && nextPoll != null) {
+            nextPoll.cancel();
+        }
+        if (staysCleared || (now == Standing.DIFFERS && before == now)) {
+            return;
+        }
         context.view().comparison(status);
         if (now == before) {
             return;
         }
         pendingNanos = now == Standing.DIFFERS ? 0 : pendingNanos;
-        driver.step(new Event.StandingChanged(now));
+        driver.step(new Event.StandingChanged(now, nextPoll == null ? 0 : afterIndex));
         if (now == Standing.DIFFERS || before == Standing.DIFFERS) {
-            context.coreLoop().faults().recordDifference(context.group(), now == Standing.DIFFERS);
+            OptionalLong recorded =
+                    now == Standing.DIFFERS
+                            ? OptionalLong.of(status.scheme())
+                            : OptionalLong.empty();
+            context.coreLoop().faults().recordDifference(context.group(), recorded);
         }
         log(status, before);
-        if (now == Standing.CLEARED && nextPoll != null) {
-            nextPoll.cancel();
-        }
         if (now != Standing.DIFFERS && !barriers.isEmpty()) {
             applier.query(List.copyOf(barriers));
             barriers.clear();

@@ -167,7 +167,7 @@ public final class Replica implements GroupTurn.Owner {
                         context::nextId,
                         context.callbacks().resultBatches());
         AppendedProposals appended = new AppendedProposals(local);
-        applyTracker = new ApplyTracker(driver, context, appended, () -> reads().mayBeComparable());
+        applyTracker = new ApplyTracker(driver, context, appended, hash -> reads().hashed(hash));
         applier =
                 new Applier(
                         group,

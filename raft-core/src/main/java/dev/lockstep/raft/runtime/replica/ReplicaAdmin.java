@@ -229,6 +229,19 @@ public final class ReplicaAdmin implements AdminOwner {
         }
     }
 
+    /** Makes the other full voters ask for their standing again, because replicas differ. */
+    void promptStateChecks() {
+        Configuration configuration = context.view().configuration();
+        if (configuration == null) {
+            return;
+        }
+        for (ReplicaId voter : configuration.membership().voters()) {
+            if (!voter.isWitness() && !voter.equals(core.self())) {
+                boolean unused = sender.sendSoon(voter, new CheckState(context.nextId(), 0, false));
+            }
+        }
+    }
+
     /**
      * Returns the standing of a replica that has just opened, and starts the comparison it needs.
      */

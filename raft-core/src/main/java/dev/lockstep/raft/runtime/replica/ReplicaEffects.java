@@ -168,6 +168,10 @@ final class ReplicaEffects implements Effect.Runner {
     @Override
     public void statesCompared(Effect.StatesCompared effect) {
         publisher.statesCompared(effect);
+        if (effect.outcome() == Effect.StatesCompared.Outcome.NO_MAJORITY) {
+            admin.promptStateChecks();
+            reads.mayDiffer();
+        }
     }
 
     @Override

@@ -164,7 +164,11 @@ final class ReplicaMessages {
         } else if (message instanceof CountCopies count) {
             admin.onCountCopies(from, count);
         } else if (message instanceof CheckState check) {
-            admin.onCheckState(from, check);
+            if (from.equals(driver.announced().leader())) {
+                reads.mayDiffer();
+            } else {
+                admin.onCheckState(from, check);
+            }
         } else if (message instanceof CheckCommands check) {
             if (check.commands().isEmpty()) {
                 timers.onQuestion(from, check.id());

@@ -9,6 +9,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
@@ -50,7 +51,7 @@ public final class ReplicaReads {
     /** Null until a call has waited for a leader. */
     private @Nullable LeaderWaitWarning waitWarning;
 
-    /** Null before the replica has caught up, and soon after it is cleared. */
+    /** Null before the replica has caught up, and if it needs no comparison. */
     private @Nullable OpeningComparison comparison;
 
     ReplicaReads(
@@ -205,7 +206,7 @@ public final class ReplicaReads {
     private void runUncompared(List<PendingRead<?>> ready, long submittedIndex) {
         if (comparison == null && ready.stream().anyMatch(PendingRead::reportsReadiness)) {
             comparison = new OpeningComparison(driver, context, admin, applier, submittedIndex);
-            comparison.start();
+            comparison = comparison.start() ? comparison : null;
         }
         List<PendingRead<?>> running = new ArrayList<>();
         for (PendingRead<?> read : comparison == null ? ready : comparison.hold(ready)) {
@@ -234,10 +235,21 @@ public final class ReplicaReads {
 
     /** Reports an event after which a comparison may have another result. */
     void mayBeComparable() {
-        if (core.ownStanding() == Standing.CLEARED) {
-            comparison = null;
-        } else if (comparison != null) {
+        if (comparison != null) {
             comparison.askAgain();
+        }
+    }
+
+    void hashed(StateHash hash) {
+        if (comparison != null) {
+            comparison.hashed(hash);
+        }
+    }
+
+    /** Reports that the leader has found a difference, and no majority. */
+    void mayDiffer() {
+        if (comparison != null) {
+            comparison.resume();
         }
     }
 

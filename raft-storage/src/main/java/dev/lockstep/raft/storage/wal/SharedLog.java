@@ -39,6 +39,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.SortedSet;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
@@ -210,20 +211,20 @@ public final class SharedLog implements LogStore {
     public void remove(GroupId group) throws IOException {
         lifecycle.remove(group, faults.of(group) != null);
         faults.clear(group); // only once the removal is durable
-        if (differences.isMarked(group)) {
-            differences.mark(group, false);
+        if (differences.of(group).isPresent()) {
+            differences.mark(group, OptionalLong.empty());
         }
     }
 
     @Override
-    public void recordDifference(GroupId group, boolean differs) throws IOException {
+    public void recordDifference(GroupId group, OptionalLong scheme) throws IOException {
         guard.checkOpen();
-        differences.mark(group, differs);
+        differences.mark(group, scheme);
     }
 
     @Override
-    public boolean hasRecordedDifference(GroupId group) {
-        return differences.isMarked(group);
+    public OptionalLong recordedDifference(GroupId group) {
+        return differences.of(group);
     }
 
     @Override

@@ -19,6 +19,7 @@ import dev.lockstep.raft.testkit.safety.GroupRecord;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** Checks a log store's writes and recoveries against what it previously wrote and synced. */
@@ -185,13 +186,13 @@ final class WatchedLogStore implements LogStore {
     }
 
     @Override
-    public void recordDifference(GroupId group, boolean differs) throws IOException {
-        store.recordDifference(group, differs);
+    public void recordDifference(GroupId group, OptionalLong scheme) throws IOException {
+        store.recordDifference(group, scheme);
     }
 
     @Override
-    public boolean hasRecordedDifference(GroupId group) {
-        return store.hasRecordedDifference(group);
+    public OptionalLong recordedDifference(GroupId group) {
+        return store.recordedDifference(group);
     }
 
     @Override

@@ -1,17 +1,16 @@
 package dev.lockstep.raft.testkit.contract;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.ReplicaId;
 import java.io.IOException;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
@@ -53,24 +52,26 @@ abstract class FaultCases extends StorageCases {
     void differenceLastsUntilItIsClearedOrTheReplicaIsRemoved() throws Exception {
         append(GROUP, List.of());
         store().sync();
-        store().recordDifference(GROUP, true);
-        store().recordDifference(GROUP, true); // the host retries
+        OptionalLong scheme = OptionalLong.of(-7);
+        OptionalLong none = OptionalLong.empty();
+        store().recordDifference(GROUP, scheme);
+        store().recordDifference(GROUP, scheme); // the host retries
         Assumptions.assumeTrue(
-                store().hasRecordedDifference(GROUP),
+                store().recordedDifference(GROUP).isPresent(),
                 "implement LogStore.recordDifference, or a replica that differs may answer after a restart");
 
         reopen();
-        assertTrue(store().hasRecordedDifference(GROUP), "a difference must survive a restart");
-        assertFalse(store().hasRecordedDifference(OTHER), "a difference must spare other groups");
+        assertEquals(scheme, store().recordedDifference(GROUP), "it must survive a restart");
+        assertEquals(none, store().recordedDifference(OTHER), "it must spare other groups");
 
-        store().recordDifference(GROUP, false);
+        store().recordDifference(GROUP, none);
         reopen();
-        assertFalse(store().hasRecordedDifference(GROUP), "a cleared difference must not return");
+        assertEquals(none, store().recordedDifference(GROUP), "a cleared record must not return");
 
-        store().recordDifference(GROUP, true);
+        store().recordDifference(GROUP, scheme);
         store().remove(GROUP);
         reopen();
-        assertFalse(store().hasRecordedDifference(GROUP), "LogStore.remove must clear it");
+        assertEquals(none, store().recordedDifference(GROUP), "LogStore.remove must clear it");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.testkit.machine;
 
+import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -10,7 +11,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates an application's state machines, and closes those that are {@link AutoCloseable}.
+ * Creates an application's state machines, and closes the durable ones that are {@link
+ * AutoCloseable}. Others may close something that the application shares.
  *
  * <p>If the supplier returns an instance twice, the application shares it and may use it later, so
  * nothing is closed. Not thread-safe.
@@ -31,7 +33,7 @@ public final class OwnedMachines implements Supplier<StateMachine>, AutoCloseabl
     public StateMachine get() {
         StateMachine machine = Objects.requireNonNull(factory.get(), "the supplier returned null");
         created++;
-        if (machine instanceof AutoCloseable) {
+        if (machine instanceof AutoCloseable && machine instanceof DurableStateMachine) {
             shared |= !open.add(machine) || machine == first;
             first = first == null ? machine : first;
         }

@@ -73,7 +73,10 @@ final class EffectText {
                     message instanceof ForwardProposal
                             && STREAM_FIELDS.contains(component.getName())
                             && value.equals("0");
-            if (!unusedStreamField && !USUAL_VALUES.contains(value)) {
+            boolean isUnused =
+                    unusedStreamField
+                            || (component.getName().equals("openedIndex") && value.equals("0"));
+            if (!isUnused && !USUAL_VALUES.contains(value)) {
                 parts.add(component.getName() + "=" + value);
             }
         }

@@ -281,20 +281,47 @@ class DifferingReplicaTest {
     void differingReplicaSendsItsStateToNoOne() {
         options = options.with().keptLogBytes(0).build();
         startWithDifferingFirstHost();
+        hosts.kill("n2");
+        hosts.pass(10_000);
         hosts.await(hosts.on("n1").snapshot());
-
-        hosts.wipe("n2");
-        deploy("n2", GOOD);
-        var unusedChange =
-                hosts.on("n1").changeMembers(MembershipChange.builder().replace("n2").build());
+        hosts.pass(120_000);
+        open("n2", GOOD);
         hosts.pass(30_000);
 
-        assertThat(hosts.on("n2").status().applied()).isZero();
+        assertThat(hosts.on("n2").status().snapshot()).isZero();
         assertAnswersNothing("n1");
+    }
 
-        options = options.with().compareStateOnOpen(false).build();
-        deploy("n1", FAULTY);
-        assertThat(hosts.on("n2").status().applied()).isPositive();
+    @Test
+    void lastTrustedVoterCannotBeRemoved() {
+        startWithDifferingFirstHost();
+
+        MembershipChange change = MembershipChange.builder().remove("n2").remove("n3").build();
+
+        assertRefused(hosts.on("n2").changeMembers(change), "compare-state-on-open=false");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"n1", "n2"})
+    void effectThatShowsAfterTheOpeningHoldsTheHostThatOpenedLater(String faulty) {
+        String good = faulty.equals("n1") ? "n2" : "n1";
+        start(GOOD, true);
+        deploy(good, GOOD);
+        hosts.await(hosts.on(faulty).snapshot());
+        deploy(faulty, FAULTY);
+        hosts.pass(60_000);
+        assertThat(hosts.host(faulty).health().isReady()).isTrue();
+
+        hosts.await(hosts.on(good).propose(Payload.EMPTY));
+        total += GOOD.step();
+        hosts.pass(3_000);
+
+        assertAnswersNothing(faulty);
+        assertServes(good);
+        deploy(good, GOOD);
+        assertServes(good);
+        assertThat(hosts.host(good).findings())
+                .noneMatch(each -> each.toString().contains("finish"));
     }
 
     @Test

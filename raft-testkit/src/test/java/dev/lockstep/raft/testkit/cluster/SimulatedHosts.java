@@ -86,12 +86,6 @@ final class SimulatedHosts {
         }
     }
 
-    /** Kills a host, which then starts with an empty disk. */
-    void wipe(String node) {
-        kill(node);
-        disks.remove(node);
-    }
-
     /** Stops a host and does what {@code lockstep storage clear-fault} does. */
     void clearFault(String node) throws IOException {
         kill(node);

@@ -137,7 +137,10 @@ public final class Samples {
             case 18 -> new Resignation(term);
             case 19 ->
                     new StateReport(
-                            term, hash(random), List.of(Standing.values()).get(random.nextInt(4)));
+                            term,
+                            hash(random),
+                            List.of(Standing.values()).get(random.nextInt(4)),
+                            index);
             case 20 -> {
                 StateHash agreed = hash(random);
                 yield new StateVerdict(

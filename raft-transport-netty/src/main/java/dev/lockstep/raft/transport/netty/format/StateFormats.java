@@ -85,6 +85,7 @@ final class StateFormats {
                                 .setSchemeHash(m.hash().schemeHash())
                                 .setParts(encodeParts(m.hash()))
                                 .setStanding(STANDINGS.indexOf(m.standing()))
+                                .setOpenedIndex(m.openedIndex())
                                 .build(),
                 w ->
                         new StateReport(
@@ -98,7 +99,8 @@ final class StateFormats {
                                         w.getScheme(),
                                         w.getSchemeHash(),
                                         parts(w.getParts().asReadOnlyByteBuffer())),
-                                standing(w.getStanding())));
+                                standing(w.getStanding()),
+                                w.getOpenedIndex()));
         // The generated parser truncates an enum to 32 bits, which can make an unknown part known.
         formats.add(
                 Wire.Envelope.STATE_VERDICT_FIELD_NUMBER,
