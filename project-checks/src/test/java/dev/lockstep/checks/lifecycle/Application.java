@@ -12,17 +12,35 @@ import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.StateMachine;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.LongFunction;
 
-/** A release of the state machine, which counts how often each key was written. */
+/** The state machine, which counts how often each key was written. */
 interface Application {
     Codecs<Write, ReadAll, Counts> CODECS = JsonCodecs.of(Write.class, ReadAll.class, Counts.class);
 
-    Application JSON = store -> new InHeap();
-    Application ROCKSDB = InStore::new;
+    Application JSON =
+            (release, store) ->
+                    release == Release.FIRST
+                            ? new InHeap<>(
+                                    release, First.State.class, new First.State(new TreeMap<>()))
+                            : new InHeap<>(
+                                    release,
+                                    Later.State.class,
+                                    new Later.State(new TreeMap<>(), Optional.empty()));
+    Application ROCKSDB =
+            (release, store) ->
+                    release == Release.FIRST
+                            ? new InStore<>(release, store, First.Row.class, First.Row::new)
+                            : new InStore<>(
+                                    release,
+                                    store,
+                                    Later.Row.class,
+                                    count -> new Later.Row(count, Optional.empty()));
 
     /** Creates a replica's state machine, which may keep files in the given directory. */
-    StateMachine create(Path store);
+    StateMachine create(Release release, Path store);
 
     record Write(String key) {}
 
@@ -30,15 +48,40 @@ interface Application {
 
     record Counts(Map<String, Long> byKey) {}
 
-    final class InHeap extends JsonStateMachine<Counts, Write, ReadAll, Counts> {
-        InHeap() {
-            super(CODECS, Counts.class, new Counts(new TreeMap<>()));
+    interface AnyState {
+        Map<String, Long> byKey();
+    }
+
+    interface AnyRow {
+        long count();
+    }
+
+    /** The stored types of the first release. */
+    interface First {
+        record State(Map<String, Long> byKey) implements AnyState {}
+
+        record Row(long count) implements AnyRow {}
+    }
+
+    /** The stored types of the later releases. */
+    interface Later {
+        record State(Map<String, Long> byKey, Optional<String> note) implements AnyState {}
+
+        record Row(long count, Optional<String> note) implements AnyRow {}
+    }
+
+    final class InHeap<S extends AnyState> extends JsonStateMachine<S, Write, ReadAll, Counts> {
+        private final Release release;
+
+        InHeap(Release release, Class<S> type, S initial) {
+            super(CODECS, type, initial);
+            this.release = release;
         }
 
         @Override
         protected Counts apply(Write write, Command entry, EventSink events) {
-            return new Counts(
-                    Map.of(write.key(), state().byKey().merge(write.key(), 1L, Long::sum)));
+            long count = state().byKey().merge(write.key(), release.step, Long::sum);
+            return new Counts(Map.of(write.key(), count));
         }
 
         @Override
@@ -47,25 +90,30 @@ interface Application {
         }
     }
 
-    final class InStore extends RocksStateMachine<Write, ReadAll, Counts> {
-        private static final Table<String, Long> COUNTS =
-                Table.of("counts", Table.STRING, Table.LONG);
+    final class InStore<R extends AnyRow> extends RocksStateMachine<Write, ReadAll, Counts> {
+        private final Release release;
+        private final Table<String, R> counts;
+        private final LongFunction<R> newRow;
 
-        InStore(Path directory) {
+        InStore(Release release, Path directory, Class<R> type, LongFunction<R> newRow) {
             super(CODECS, directory);
+            this.release = release;
+            this.counts = Table.of("counts", Table.STRING, JsonCodecs.of(type));
+            this.newRow = newRow;
         }
 
         @Override
         protected Counts apply(Write write, Transaction transaction) {
-            long count = transaction.getOrDefault(COUNTS, write.key(), 0L) + 1;
-            transaction.put(COUNTS, write.key(), count);
+            R before = transaction.getOrDefault(counts, write.key(), newRow.apply(0));
+            long count = before.count() + release.step;
+            transaction.put(counts, write.key(), newRow.apply(count));
             return new Counts(Map.of(write.key(), count));
         }
 
         @Override
         protected Counts read(ReadAll query, ReadView view) {
             Map<String, Long> all = new TreeMap<>();
-            view.scan(COUNTS).forEach(row -> all.put(row.key(), row.value()));
+            view.scan(counts).forEach(row -> all.put(row.key(), row.value().count()));
             return new Counts(all);
         }
     }

@@ -13,6 +13,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 
@@ -48,10 +49,20 @@ final class Matrix {
 
     /** Runs in virtual time. A plain build runs only the given set-up. */
     static List<DynamicTest> simulated(SetUp sample, Scenario scenario) {
+        return simulated(sample, SimulatedMachines::new, scenario);
+    }
+
+    /** Runs like {@link #simulated}, but lets the replicas compute different results. */
+    static List<DynamicTest> simulatedWithDifferences(SetUp sample, Scenario scenario) {
+        return simulated(sample, SimulatedMachines::withUncheckedStateMachines, scenario);
+    }
+
+    private static List<DynamicTest> simulated(
+            SetUp sample, LongFunction<Machines> bySeed, Scenario scenario) {
         List<Cell> cells = new ArrayList<>();
         for (SetUp setUp : ALL ? setUps() : List.of(sample)) {
             for (int seed = 1; seed <= SEEDS; seed++) {
-                cells.add(simulatedCell(setUp, seed, scenario));
+                cells.add(simulatedCell(setUp, seed, bySeed, scenario));
             }
         }
         return start(cells);
@@ -70,11 +81,12 @@ final class Matrix {
         return selected;
     }
 
-    private static Cell simulatedCell(SetUp setUp, long seed, Scenario scenario) {
+    private static Cell simulatedCell(
+            SetUp setUp, long seed, LongFunction<Machines> bySeed, Scenario scenario) {
         return new Cell(
                 setUp + ", seed " + seed,
                 root -> {
-                    try (Machines machines = new SimulatedMachines(seed)) {
+                    try (Machines machines = bySeed.apply(seed)) {
                         run(setUp, machines, root, scenario);
                     }
                 });

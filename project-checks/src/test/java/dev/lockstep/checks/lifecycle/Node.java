@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * The application on one machine: its host, the groups that it opens at a start, and its stores.
  */
 final class Node {
+    /** The release that runs from the next start. */
+    Release release = Release.FIRST;
+
     private final String name;
     private final Machines machines;
     private final Application application;
@@ -42,6 +45,10 @@ final class Node {
 
     boolean isRunning() {
         return host != null;
+    }
+
+    boolean hasStores() {
+        return open.values().stream().anyMatch(RocksStateMachine.class::isInstance);
     }
 
     RaftHost host() {
@@ -66,7 +73,7 @@ final class Node {
     }
 
     private RaftGroup open(String group) {
-        StateMachine machine = application.create(stores.resolve(group));
+        StateMachine machine = application.create(release, stores.resolve(group));
         open.put(group, machine);
         return machines.open(
                 host(), group, machine, checked -> openers.get(group).apply(host(), checked));

@@ -8,9 +8,14 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.node.RaftGroup;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 
-/** The steps of the membership guide, through the Java API. */
+/** The steps of the operations guides, through the Java API. */
 final class Runbook {
+    /** How long a deploy waits for a host to become ready. */
+    private static final Duration DEPLOY_DEADLINE = Duration.ofSeconds(3);
+
     private Runbook() {}
 
     /** Drains and stops a host. */
@@ -24,6 +29,25 @@ final class Runbook {
         shutDown(site, node);
         site.start(node);
         site.awaitReady(node);
+    }
+
+    /** Restarts a host on a release, and returns whether a rolling deploy would go on. */
+    static boolean deploy(Site site, String node, Release release) throws IOException {
+        shutDown(site, node);
+        site.write();
+        site.node(node).release = release;
+        site.start(node);
+        boolean isReady = site.becomesReady(node, DEPLOY_DEADLINE);
+        if (isReady) {
+            site.awaitReady(node);
+        }
+        return isReady;
+    }
+
+    /** Rebuilds a replica from its peers, which the scenario knows to be healthy. */
+    static void reset(Site site, String group, String node) {
+        site.join(site.host(node).reset(group, () -> CompletableFuture.completedFuture(null)));
+        site.join(site.host(node).group(group).awaitReady());
     }
 
     /** Lets a node add itself to a group. */

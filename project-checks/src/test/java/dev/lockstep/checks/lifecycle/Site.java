@@ -166,6 +166,17 @@ final class Site implements AutoCloseable {
         readiness.add(name, host);
     }
 
+    /** Returns whether a host is ready at any tick of the given time, and then stops waiting. */
+    boolean becomesReady(String name, Duration time) {
+        for (long left = time.dividedBy(TICK); left > 0; left--) {
+            if (host(name).health().isReady()) {
+                return true;
+            }
+            pass(TICK);
+        }
+        return false;
+    }
+
     /** Gets a write acknowledged in every group. */
     void write() {
         voters.keySet().forEach(this::write);
@@ -213,7 +224,8 @@ final class Site implements AutoCloseable {
     /** Checks that every healthy full replica has applied each acknowledged write once. */
     void checkData() {
         loaded = false;
-        await("all writes end", writes::haveEnded);
+        await("all calls end", writes::haveEnded);
+        assertThat(writes.wrongAnswers()).as("wrong answers").isEmpty();
         for (String group : voters.keySet()) {
             for (RaftGroup replica : servingReplicas(group)) {
                 writes.check(

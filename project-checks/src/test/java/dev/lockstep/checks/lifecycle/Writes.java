@@ -3,19 +3,28 @@ package dev.lockstep.checks.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.checks.lifecycle.Application.Counts;
+import dev.lockstep.checks.lifecycle.Application.ReadAll;
 import dev.lockstep.checks.lifecycle.Application.Write;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.node.RaftGroup;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 
-/** Remembers the outcome of every write. Each has its own key, which starts with its group. */
+/**
+ * Remembers the outcome of every write, and checks the answers. Each write has its own key, which
+ * starts with its group.
+ */
 final class Writes {
     private final Map<String, CompletableFuture<Outcome>> byKey = new LinkedHashMap<>();
+    private final List<CompletableFuture<Boolean>> reads = new ArrayList<>();
+    private final List<String> wrongAnswers = new CopyOnWriteArrayList<>();
 
     enum Outcome {
         ACKNOWLEDGED,
@@ -30,8 +39,39 @@ final class Writes {
         CompletableFuture<?> unused =
                 replica.typed(Application.CODECS)
                         .propose(new Write(key))
+                        .thenAccept(result -> checkAnswer(replica, result, List.of(key)))
                         .whenComplete((result, failure) -> outcome.complete(outcomeOf(failure)));
         return outcome;
+    }
+
+    /** Sends a linearizable read, and completes with whether it was answered. */
+    CompletableFuture<Boolean> read(RaftGroup replica) {
+        List<String> acknowledged =
+                byKey.keySet().stream()
+                        .filter(key -> key.startsWith(replica.id().name() + "/"))
+                        .filter(key -> byKey.get(key).getNow(null) == Outcome.ACKNOWLEDGED)
+                        .toList();
+        CompletableFuture<Boolean> answered =
+                replica.typed(Application.CODECS)
+                        .read(new ReadAll())
+                        .thenAccept(state -> checkAnswer(replica, state, acknowledged))
+                        .handle((result, failure) -> failure == null);
+        reads.add(answered);
+        return answered;
+    }
+
+    private void checkAnswer(RaftGroup replica, Counts answer, List<String> required) {
+        Map<String, Long> counts = answer.byKey();
+        Stream.concat(required.stream(), counts.keySet().stream())
+                .filter(key -> counts.getOrDefault(key, 0L) != 1)
+                .findFirst()
+                .map(key -> replica.status().node() + " counts " + counts.get(key) + " for " + key)
+                .ifPresent(wrongAnswers::add);
+    }
+
+    /** Describes each answer that lacked an acknowledged write, or did not count a write once. */
+    List<String> wrongAnswers() {
+        return wrongAnswers;
     }
 
     private static Outcome outcomeOf(Throwable failure) {
@@ -43,7 +83,8 @@ final class Writes {
     }
 
     boolean haveEnded() {
-        return byKey.values().stream().allMatch(CompletableFuture::isDone);
+        return byKey.values().stream().allMatch(CompletableFuture::isDone)
+                && reads.stream().allMatch(CompletableFuture::isDone);
     }
 
     /** Returns the keys of the writes that ended without an acknowledgement. */

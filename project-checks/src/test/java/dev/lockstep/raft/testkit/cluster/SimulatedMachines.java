@@ -20,9 +20,20 @@ import java.util.function.Function;
  */
 public final class SimulatedMachines implements Machines {
     private final SimulatedEnvironment environment;
+    private final boolean checksStateMachines;
 
     public SimulatedMachines(long seed) {
+        this(seed, true);
+    }
+
+    private SimulatedMachines(long seed, boolean checksStateMachines) {
         environment = new SimulatedEnvironment(ids(NODES), seed);
+        this.checksStateMachines = checksStateMachines;
+    }
+
+    /** Checks only elections and logs, for a scenario in which a replica is meant to differ. */
+    public static SimulatedMachines withUncheckedStateMachines(long seed) {
+        return new SimulatedMachines(seed, false);
     }
 
     private static List<NodeId> ids(Collection<String> nodes) {
@@ -46,7 +57,9 @@ public final class SimulatedMachines implements Machines {
             String group,
             StateMachine machine,
             Function<StateMachine, RaftGroup> opener) {
-        return environment.open(host, group, machine, opener);
+        return checksStateMachines
+                ? environment.open(host, group, machine, opener)
+                : opener.apply(machine);
     }
 
     @Override
