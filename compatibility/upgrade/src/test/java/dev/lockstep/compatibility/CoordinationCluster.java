@@ -223,6 +223,11 @@ final class CoordinationCluster implements AutoCloseable {
                 () -> host(node).output().contains(text));
     }
 
+    /** Returns the output of every process so far, including the killed ones. */
+    Stream<String> outputLines() {
+        return programs.stream().flatMap(program -> program.output().lines());
+    }
+
     void awaitInstalledSnapshots(String node, int groups) throws InterruptedException {
         poll(
                 () -> node + " did not install a snapshot of each group",

@@ -68,6 +68,11 @@ class FifthReleaseIT {
             cluster.proxies(node).peer().assertEveryChecksumWasCorrect();
             cluster.proxies(node).client().assertEveryChecksumWasCorrect();
         }
+        assertThat(cluster.outputLines())
+                .as("false alarms")
+                .noneMatch(
+                        line -> line.matches(".*(replicas differ|STATE_DIVERGED|STATES_DIFFER).*"));
+        assertDifferencesAreFound(released);
         assertRestores(ofRelease, current);
         assertRestores(ofCurrent, released);
     }
@@ -184,6 +189,38 @@ class FifthReleaseIT {
                     .isEqualTo("" + position++);
         }
         assertThat(host.ask("contents")).as(node).isEqualTo(expected);
+    }
+
+    /** Each version, as the leader, halts a replica of the other that has stored a wrong row. */
+    private void assertDifferencesAreFound(Version released) throws Exception {
+        assertThat(cluster.version("n3")).isEqualTo(released);
+        miscompute("n2", "n3");
+        awaitDiverged("n3");
+        cluster.lockstep("reset", "n3", "--group", Rows.GROUP);
+
+        miscompute("n1", "n2");
+        assertThat(cluster.host("n2").ask("contents"))
+                .isNotEqualTo(cluster.host("n1").ask("contents"));
+        cluster.lockstep("snapshot", "--group", Rows.GROUP, "--node", "n2"); // syncs the wrong row
+        cluster.kill("n2"); // a leader of 0.5 compares stores only on opening and by entry count
+        cluster.startWithoutWaiting(current, "n2");
+        cluster.openProxies();
+        awaitDiverged("n2");
+    }
+
+    private void miscompute(String leader, String node) throws Exception {
+        cluster.lockstep("transfer", leader, "--group", Rows.GROUP);
+        assertThat(cluster.host(node).ask("contents"))
+                .isEqualTo(cluster.host(leader).ask("contents"));
+        cluster.host(node).ask("miscompute");
+        Program host = cluster.host(leader);
+        host.ask("add wrong-on-" + node + " " + host.ask("open-session"));
+    }
+
+    private void awaitDiverged(String node) throws Exception {
+        cluster.awaitOutput(node, "STATE_DIVERGED");
+        CoordinationCluster.poll(
+                () -> node + " is ready", () -> cluster.get(node, "/ready").statusCode() == 503);
     }
 
     private StoreFiles store(String node) {

@@ -10,6 +10,7 @@ import dev.lockstep.raft.rocksdb.Transaction;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.CRC32;
 
@@ -37,6 +38,7 @@ final class Rows extends RocksStateMachine<String, String, String> {
     private static final Table<Payload, Payload> BULK = Table.of("bulk", Table.BYTES, Table.BYTES);
 
     private final AtomicInteger applied = new AtomicInteger();
+    private final AtomicBoolean miscomputes = new AtomicBoolean();
 
     Rows(Path directory) {
         super(CODECS, directory);
@@ -47,6 +49,11 @@ final class Rows extends RocksStateMachine<String, String, String> {
         return applied.get();
     }
 
+    /** Makes this replica store a wrong row for the next command. */
+    void miscompute() {
+        miscomputes.set(true);
+    }
+
     @Override
     protected String apply(String name, Transaction tx) {
         applied.incrementAndGet();
@@ -54,7 +61,7 @@ final class Rows extends RocksStateMachine<String, String, String> {
         tx.put(NAMES, FIRST_KEY + position, name);
         tx.scan(LAST).forEach(row -> tx.delete(LAST, row.key()));
         tx.put(LAST, "ü-" + name, position);
-        tx.put(Payload.of("raw"), Payload.of(name));
+        tx.put(Payload.of("raw"), Payload.of(miscomputes.getAndSet(false) ? "wrong" : name));
         tx.put(Payload.of("empty-" + name), Payload.of(""));
         Random random = new Random(position);
         for (long row = 0; row < (name.startsWith(LARGE) ? LARGE_ROWS : 1); row++) {

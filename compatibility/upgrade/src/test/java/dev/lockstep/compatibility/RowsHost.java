@@ -61,6 +61,7 @@ final class RowsHost {
             case "add" -> add(words[1], words[2], words[3]);
             case "contents" -> contents();
             case "applied" -> Integer.toString(rows.applied());
+            case "miscompute" -> miscompute();
             case "crash-in-download" -> crashInDownload();
             default -> throw new IllegalArgumentException("unknown request " + words[0]);
         };
@@ -80,6 +81,11 @@ final class RowsHost {
     private String contents() {
         client.read("").join(); // waits for every acknowledged command
         return client.read("", ReadLevel.LOCAL).join();
+    }
+
+    private String miscompute() {
+        rows.miscompute();
+        return "armed";
     }
 
     /** The process ends itself, because a kill from a busy test could come after the download. */
