@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,7 @@ final class Batch implements RowSource {
     private final NavigableMap<byte[], Optional<byte[]>> changes =
             new TreeMap<>(Arrays::compareUnsigned);
 
+    private final boolean hashesRows;
     private long hash;
 
     /** Null unless the database has passed its check. */
@@ -28,10 +30,11 @@ final class Batch implements RowSource {
     private byte @Nullable [] lastKey;
     private byte @Nullable [] lastValue;
 
-    Batch(Database database, long hash) {
+    Batch(Database database, boolean hashesRows) throws IOException {
         this.database = database;
         this.stored = database.latest();
-        this.hash = hash;
+        this.hashesRows = hashesRows;
+        this.hash = hashesRows ? database.hash().orElseGet(() -> RowHash.ofAll(stored)) : 0;
     }
 
     Database database() {
@@ -42,8 +45,12 @@ final class Batch implements RowSource {
         return changes;
     }
 
-    long hash() {
-        return hash;
+    boolean hashesRows() {
+        return hashesRows;
+    }
+
+    OptionalLong hash() {
+        return hashesRows ? OptionalLong.of(hash) : OptionalLong.empty();
     }
 
     @Override
@@ -80,12 +87,14 @@ final class Batch implements RowSource {
     }
 
     void replace(byte[] key, byte @Nullable [] old, byte @Nullable [] value) {
-        hash += RowHash.of(key, value) - RowHash.of(key, old);
+        if (hashesRows) {
+            hash += RowHash.of(key, value) - RowHash.of(key, old);
+        }
         changes.put(key, Optional.ofNullable(value));
     }
 
     void commit(List<Note> notes) throws IOException {
-        database.write(changes, notes, hash, checked == null ? null : checked.unsaved());
+        database.write(changes, notes, hash(), checked == null ? null : checked.unsaved());
         if (checked != null) {
             checked.unsaved().clear();
         }

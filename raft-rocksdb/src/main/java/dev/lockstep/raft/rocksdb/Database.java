@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -42,6 +43,10 @@ final class Database {
     private static final byte[] METADATA = "lockstep".getBytes(StandardCharsets.UTF_8);
     private static final byte[] HASH = "hash".getBytes(StandardCharsets.UTF_8);
     private static final byte[] RECORDED_HASH = "recorded-hash".getBytes(StandardCharsets.UTF_8);
+
+    /** Not a number, so that Lockstep 0.5 refuses the store instead of continuing a wrong hash. */
+    private static final byte[] NO_HASH = "none".getBytes(StandardCharsets.UTF_8);
+
     private static final String TABLE_RECORD = "table-record/";
     private static final int PAGE_BYTES = 256 << 10;
     private static final int ROW_OVERHEAD_BYTES = 32;
@@ -56,10 +61,10 @@ final class Database {
     private final ColumnFamilyHandle metadata;
     private boolean closed;
 
-    Database(Path path, RocksMemory memory, boolean create) throws IOException {
+    Database(Path path, RocksSettings settings, boolean create) throws IOException {
         this.path = path;
-        this.memory = memory;
-        options = new DatabaseOptions(memory, create);
+        this.memory = settings.memory();
+        options = new DatabaseOptions(settings, create);
         List<ColumnFamilyHandle> handles = new ArrayList<>();
         try {
             db =
@@ -69,7 +74,7 @@ final class Database {
                             List.of(
                                     new ColumnFamilyDescriptor(
                                             RocksDB.DEFAULT_COLUMN_FAMILY, options.family),
-                                    new ColumnFamilyDescriptor(METADATA, options.family)),
+                                    new ColumnFamilyDescriptor(METADATA, options.metadata)),
                             handles);
         } catch (RocksDBException e) {
             options.close();
@@ -89,11 +94,14 @@ final class Database {
         return path;
     }
 
-    long hash() throws IOException {
+    /** Returns the hash of the rows, or none if they were last written without one. */
+    OptionalLong hash() throws IOException {
         return call(
                 () -> {
                     byte[] hash = db.get(metadata, HASH);
-                    return hash == null ? 0 : Payload.wrap(hash).asLong();
+                    return Arrays.equals(hash, NO_HASH)
+                            ? OptionalLong.empty()
+                            : OptionalLong.of(hash == null ? 0 : Payload.wrap(hash).asLong());
                 });
     }
 
@@ -149,7 +157,7 @@ final class Database {
     void write(
             Map<byte[], Optional<byte[]>> changes,
             List<Note> notes,
-            long hash,
+            OptionalLong hash,
             @Nullable Map<String, Optional<String>> records)
             throws IOException {
         memory.onWrite(call(() -> writeBatch(changes, notes, hash, records)));
@@ -158,7 +166,7 @@ final class Database {
     private long writeBatch(
             Map<byte[], Optional<byte[]>> changes,
             List<Note> notes,
-            long hash,
+            OptionalLong hash,
             @Nullable Map<String, Optional<String>> records)
             throws RocksDBException {
         try (WriteBatch batch = new WriteBatch()) {
@@ -178,10 +186,12 @@ final class Database {
                     batch.put(metadata, key, value.toByteArray());
                 }
             }
-            batch.put(metadata, HASH, Payload.of(hash).toByteArray());
+            byte[] hashBytes =
+                    hash.isPresent() ? Payload.of(hash.getAsLong()).toByteArray() : NO_HASH;
+            batch.put(metadata, HASH, hashBytes);
             if (records != null) {
                 putRecords(batch, records);
-                batch.put(metadata, RECORDED_HASH, Payload.of(hash).toByteArray());
+                batch.put(metadata, RECORDED_HASH, hashBytes);
             }
             db.write(options.writes, batch);
             return batch.getDataSize() + (long) batch.count() * ROW_OVERHEAD_BYTES;

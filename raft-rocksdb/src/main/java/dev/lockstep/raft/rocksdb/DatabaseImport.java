@@ -4,9 +4,9 @@ import dev.lockstep.raft.spi.Directories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -41,18 +41,9 @@ final class DatabaseImport {
     }
 
     private static void addHash(Path path) throws IOException {
-        Database database = new Database(path, RocksMemory.shared(), true);
+        Database database = new Database(path, RocksSettings.defaults(), true);
         try {
-            Scan scan =
-                    new Scan(
-                            database.latest(),
-                            Collections.emptyNavigableMap(),
-                            KeyRange.ALL,
-                            false);
-            long hash = 0;
-            for (var row = scan.next(); row != null; row = scan.next()) {
-                hash += RowHash.of(row.key(), row.value());
-            }
+            OptionalLong hash = OptionalLong.of(RowHash.ofAll(database.latest()));
             database.write(Map.of(), List.of(), hash, CheckedTables.ofImport());
             database.sync();
         } finally {

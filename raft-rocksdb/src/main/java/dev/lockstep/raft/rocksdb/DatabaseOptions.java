@@ -1,67 +1,105 @@
 package dev.lockstep.raft.rocksdb;
 
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.ColumnFamilyOptions;
-import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
+import org.rocksdb.DataBlockIndexType;
 import org.rocksdb.IndexType;
+import org.rocksdb.Options;
+import org.rocksdb.TablePropertiesCollectorFactory;
 import org.rocksdb.WriteOptions;
 
 /** The native options of one database, which must outlive it. */
 final class DatabaseOptions implements AutoCloseable {
+    /** A scan that steps over this many deleted rows has them flushed and compacted away. */
+    private static final int DELETIONS = 1000;
+
     final DBOptions database;
     final ColumnFamilyOptions family;
+    final ColumnFamilyOptions metadata;
     final WriteOptions writes;
-    private final BloomFilter filter;
+    private final BloomFilter filter = new BloomFilter(10);
     private final RocksMemory memory;
 
-    DatabaseOptions(RocksMemory memory, boolean create) {
-        this.memory = memory;
+    DatabaseOptions(RocksSettings settings, boolean create) {
+        memory = settings.memory();
         RocksMemory.Allocation shared = memory.acquire();
+        Map<String, String> tuning = defaultTuning(memory);
+        tuning.putAll(settings.options());
         // The Raft log is the write-ahead log. An atomic flush keeps rows and notes in step.
         writes = new WriteOptions().setDisableWAL(true);
         database =
-                new DBOptions()
+                TunableOptions.database(tuning)
                         .setAtomicFlush(true)
                         .setCreateIfMissing(create)
                         .setCreateMissingColumnFamilies(create)
                         .setWriteBufferManager(shared.buffers())
+                        .setAllowConcurrentMemtableWrite(false) // there is one writer
+                        .setAvoidUnnecessaryBlockingIO(true) // a read deletes no obsolete file
                         .setAllowFAllocate(false) // would reserve megabytes for each idle group
-                        .setBytesPerSync(
-                                1 << 20) // one large sync would delay those of the Raft log
-                        .setMaxOpenFiles(512)
                         .setMaxFileOpeningThreads(1)
                         .setMaxManifestFileSize(4 << 20) // each checkpoint copies it
-                        .setStatsDumpPeriodSec(0)
-                        .setStatsPersistPeriodSec(0)
-                        .setMaxLogFileSize(1 << 20)
-                        .setKeepLogFileNum(2);
-        filter = new BloomFilter(10);
-        // Partitioned, so that a cache miss does not read a file's whole index or filter.
+                        .setStatsPersistPeriodSec(0);
         BlockBasedTableConfig tables =
                 new BlockBasedTableConfig()
                         .setBlockCache(shared.cache())
+                        .setBlockSize(
+                                Long.parseLong(
+                                        Objects.requireNonNull(
+                                                tuning.get(TunableOptions.BLOCK_SIZE))))
                         .setFilterPolicy(filter)
-                        .setIndexType(IndexType.kTwoLevelIndexSearch)
-                        .setPartitionFilters(true)
+                        .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash)
                         .setCacheIndexAndFilterBlocks(true)
                         .setCacheIndexAndFilterBlocksWithHighPriority(true)
-                        .setFormatVersion(
-                                6); // fixed, because hosts of other releases read the files
-        family =
-                new ColumnFamilyOptions()
-                        .setTableFormatConfig(tables)
-                        .setCompressionType(CompressionType.LZ4_COMPRESSION)
-                        .setArenaBlockSize(
-                                16 << 10); // the least that a group takes from the budget
-        family.setWriteBufferSize(Math.min(family.writeBufferSize(), memory.activeBufferBytes()));
+                        .setPinL0FilterAndIndexBlocksInCache(true)
+                        .setFormatVersion(6); // fixed, because other releases read the files
+        // Partitioned, so that a cache miss does not read a file's whole index or filter.
+        tables.setIndexType(IndexType.kTwoLevelIndexSearch).setPartitionFilters(true);
+        family = family(tuning, tables);
+        tuning.remove("memtable_prefix_bloom_size_ratio"); // notes are read only at the start
+        metadata = family(tuning, tables);
+    }
+
+    private static Map<String, String> defaultTuning(RocksMemory memory) {
+        Map<String, String> tuning = new HashMap<>();
+        tuning.put("bytes_per_sync", "1M"); // one large sync would delay those of the Raft log
+        tuning.put("max_open_files", "512");
+        tuning.put("stats_dump_period_sec", "0");
+        tuning.put("max_log_file_size", "1M");
+        tuning.put("keep_log_file_num", "2");
+        tuning.put("compression", "kLZ4Compression");
+        tuning.put("write_buffer_size", "" + Math.min(64 << 20, memory.activeBufferBytes()));
+        tuning.put("memtable_prefix_bloom_size_ratio", "0.005");
+        tuning.put("memtable_op_scan_flush_trigger", "" + DELETIONS);
+        tuning.put(TunableOptions.BLOCK_SIZE, "4096");
+        return tuning;
+    }
+
+    /** Only {@link Options} can take a collector. The result shares it. */
+    private ColumnFamilyOptions family(Map<String, String> tuning, BlockBasedTableConfig tables) {
+        try (ColumnFamilyOptions tuned = TunableOptions.family(tuning);
+                Options both = new Options(database, tuned);
+                var compactDeletions =
+                        TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(
+                                DELETIONS, DELETIONS / 2, 0.5)) {
+            both.setTablePropertiesCollectorFactory(List.of(compactDeletions));
+            return new ColumnFamilyOptions(both)
+                    .setTableFormatConfig(tables)
+                    .setMemtableWholeKeyFiltering(true)
+                    .setArenaBlockSize(16 << 10); // the least that a group takes from the budget
+        }
     }
 
     @Override
     public void close() {
         writes.close();
         family.close();
+        metadata.close();
         filter.close();
         database.close();
         memory.release();

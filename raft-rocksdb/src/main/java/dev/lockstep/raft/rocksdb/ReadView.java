@@ -112,9 +112,13 @@ public sealed class ReadView permits Transaction {
         }
     }
 
-    final byte @Nullable [] lookUp(Table<?, ?> table, byte[] key) {
+    final void onUse(Table<?, ?> table) {
         checkValid();
         tables.onUse(table);
+    }
+
+    final byte @Nullable [] lookUp(Table<?, ?> table, byte[] key) {
+        onUse(table);
         Optional<byte[]> changed = changes.isEmpty() ? null : changes.get(key);
         try {
             return changed == null ? stored.get(key) : changed.orElse(null);

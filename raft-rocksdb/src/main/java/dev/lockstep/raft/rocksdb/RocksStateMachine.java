@@ -45,6 +45,7 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
     private final Codecs<C, Q, R> codecs;
     private final Path checkpoints;
     private final Store store;
+    private final boolean hashesRows;
 
     /** Null until first used, because a subclass sets its fields after this constructor. */
     private volatile @Nullable DeclaredTables tables;
@@ -61,11 +62,21 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
      * @param memory the budget of native memory, usually the same for all groups of a host
      */
     protected RocksStateMachine(Codecs<C, Q, R> codecs, Path directory, RocksMemory memory) {
+        this(codecs, directory, RocksSettings.defaults().withMemory(memory));
+    }
+
+    /**
+     * Creates a state machine with the given settings.
+     *
+     * @since 0.6
+     */
+    protected RocksStateMachine(Codecs<C, Q, R> codecs, Path directory, RocksSettings settings) {
         super(codecs);
         this.codecs = codecs;
         RocksDB.loadLibrary(); // can take a second, which would stall a shared apply thread
         checkpoints = directory.resolve("checkpoints");
-        store = new Store(directory, Objects.requireNonNull(memory, "memory"));
+        store = new Store(directory, settings);
+        hashesRows = settings.hashesRows();
     }
 
     /**
@@ -179,18 +190,20 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
      */
     @Override
     public OptionalLong stateHash() {
-        return OptionalLong.of(store.batch().hash());
+        return store.batch().hash();
     }
 
     /**
      * Returns a hasher with which replicas compare the running hash soon after each write, or
-     * {@code null} if the subclass overrides {@link #stateHash}.
+     * {@code null} if there is no such hash or the subclass overrides {@link #stateHash}.
      */
     @Override
     public @Nullable StateHasher stateHasher() {
         try {
             Class<?> hashing = getClass().getMethod("stateHash").getDeclaringClass();
-            return hashing.equals(RocksStateMachine.class) ? new RunningHasher(store) : null;
+            return hashesRows && hashing.equals(RocksStateMachine.class)
+                    ? new RunningHasher(store)
+                    : null;
         } catch (NoSuchMethodException e) {
             throw new IllegalStateException(e);
         }
@@ -212,7 +225,7 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
 
     @Override
     public final boolean hasExistingData() {
-        return store.batch().hash() != 0; // the hash of no rows
+        return new Scan(store.batch(), store.batch().changes(), KeyRange.ALL, false).next() != null;
     }
 
     /**

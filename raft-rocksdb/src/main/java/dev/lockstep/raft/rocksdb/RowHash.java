@@ -1,5 +1,6 @@
 package dev.lockstep.raft.rocksdb;
 
+import java.util.Collections;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +15,16 @@ final class RowHash {
 
     static long of(byte[] key, byte @Nullable [] value) {
         return value == null ? 0 : mix(mix(digest(key)) + digest(value));
+    }
+
+    /** Reads all rows, and returns the state's hash. */
+    static long ofAll(RowSource rows) {
+        Scan scan = new Scan(rows, Collections.emptyNavigableMap(), KeyRange.ALL, false);
+        long hash = 0;
+        for (var row = scan.next(); row != null; row = scan.next()) {
+            hash += of(row.key(), row.value());
+        }
+        return hash;
     }
 
     private static long digest(byte[] bytes) {

@@ -13,7 +13,7 @@ record RunningHasher(Store store) implements StateHasher {
 
     @Override
     public LongSupplier capture() {
-        long hash = store.batch().hash();
+        long hash = store.batch().hash().orElseThrow();
         return () -> hash;
     }
 }

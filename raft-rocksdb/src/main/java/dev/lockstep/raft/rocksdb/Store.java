@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Store {
     private final Path path;
-    private final RocksMemory memory;
+    private final RocksSettings settings;
 
     /** The open databases and their users. Being active or staged counts as one use. */
     private final Map<Database, Integer> users = new HashMap<>();
@@ -31,9 +31,9 @@ final class Store {
 
     private boolean closed;
 
-    Store(Path path, RocksMemory memory) {
+    Store(Path path, RocksSettings settings) {
         this.path = path;
-        this.memory = memory;
+        this.settings = settings;
     }
 
     /** Reopens the files, which also clears an error that made RocksDB refuse writes. */
@@ -45,7 +45,8 @@ final class Store {
         StoreDirectory files = new StoreDirectory(path);
         Path existing = files.active();
         Database database =
-                new Database(existing == null ? files.first() : existing, memory, existing == null);
+                new Database(
+                        existing == null ? files.first() : existing, settings, existing == null);
         users.put(database, 1);
         try {
             // RocksDB's lock now excludes other owners. The last switch may not be durable yet.
@@ -53,7 +54,7 @@ final class Store {
             files.databasesOtherThan(database.path()).forEach(StoreDirectory::delete);
             directory = files;
             active = database;
-            batch = new Batch(database, database.hash());
+            batch = new Batch(database, settings.hashesRows());
             return database.notes();
         } catch (IOException | RuntimeException e) {
             closeDatabases();
@@ -99,8 +100,8 @@ final class Store {
             if (checkpoint != null) {
                 StoreDirectory.copy(checkpoint, target);
             }
-            staged = new Database(target, memory, checkpoint == null);
-            Batch restored = new Batch(staged, staged.hash());
+            staged = new Database(target, settings, checkpoint == null);
+            Batch restored = new Batch(staged, settings.hashesRows());
             restored.commit(
                     staged.notes().stream().map(note -> new Note(note.key(), null)).toList());
             users.put(staged, 1);

@@ -39,7 +39,13 @@ public final class Transaction extends ReadView {
     /** Inserts or replaces a row. */
     public <K, V> void put(Table<K, V> table, K key, V value) {
         byte[] encoded = table.encodeKey(key);
-        batch.put(table, encoded, lookUp(table, encoded), table.encodeValue(value));
+        byte[] old = null;
+        if (batch.hashesRows()) {
+            old = lookUp(table, encoded);
+        } else {
+            onUse(table);
+        }
+        batch.put(table, encoded, old, table.encodeValue(value));
     }
 
     /** Deletes a row of {@link Table#RAW}, and returns whether it existed. */

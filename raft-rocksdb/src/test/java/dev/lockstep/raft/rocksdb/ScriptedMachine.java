@@ -23,6 +23,10 @@ final class ScriptedMachine extends RocksStateMachine<Payload, Payload, Payload>
         super(RAW, directory);
     }
 
+    ScriptedMachine(Path directory, RocksSettings settings) {
+        super(RAW, directory, settings);
+    }
+
     ScriptedMachine(Path directory, RocksMemory memory) {
         super(RAW, directory, memory);
     }

@@ -1,0 +1,119 @@
+package dev.lockstep.raft.rocksdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.lockstep.raft.model.Payload;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class RocksSettingsTest {
+    private static final RocksSettings HASHED = RocksSettings.defaults();
+    private static final RocksSettings UNHASHED = HASHED.withoutRowHash();
+
+    @TempDir Path root;
+
+    private OptionalLong run(String store, RocksSettings settings, Consumer<Transaction> command)
+            throws IOException {
+        try (var machine = new ScriptedMachine(root.resolve(store), settings)) {
+            machine.open();
+            machine.run(command);
+            machine.commit(List.of());
+            assertThat(machine.hasExistingData()).isTrue();
+            assertThat(machine.stateHasher() != null).isEqualTo(machine.stateHash().isPresent());
+            return machine.stateHash();
+        }
+    }
+
+    private static Consumer<Transaction> put(String key, String value) {
+        return tx -> tx.put(Payload.of(key), Payload.of(value));
+    }
+
+    @Test
+    void hashIsComputedAgainAfterWritesWithoutIt() throws IOException {
+        run("changed", HASHED, put("a", "old").andThen(put("b", "gone")));
+
+        OptionalLong unhashed =
+                run(
+                        "changed",
+                        UNHASHED,
+                        put("a", "new")
+                                .andThen(tx -> assertThat(tx.delete(Payload.of("b"))).isTrue()));
+
+        assertThat(unhashed).isEmpty();
+        assertThat(run("changed", HASHED, put("c", "last")))
+                .isPresent()
+                .isEqualTo(run("direct", HASHED, put("a", "new").andThen(put("c", "last"))));
+    }
+
+    @Test
+    void hashedStoreRestoresACheckpointOfAnUnhashedOne() throws IOException {
+        try (var source = new ScriptedMachine(root.resolve("source"), UNHASHED);
+                var target = new ScriptedMachine(root.resolve("target"), HASHED)) {
+            source.open();
+            source.run(put("a", "1"));
+            source.commit(List.of());
+            source.checkpoint(root.resolve("checkpoint"));
+
+            target.open();
+            target.restoreCheckpoint(root.resolve("checkpoint"));
+            target.commit(List.of());
+
+            assertThat(target.stateHash()).isEqualTo(run("direct", HASHED, put("a", "1")));
+        }
+    }
+
+    @Test
+    void optionsReachRocksDbBesideThoseThatSafetyNeeds() throws IOException {
+        RocksSettings tuned =
+                HASHED.withOption("compression", "kZSTD")
+                        .withOption("max_background_jobs", "3")
+                        .withOption("block_size", "16384");
+
+        run("store", tuned, put("a", "1"));
+
+        try (Stream<Path> files = Files.walk(root)) {
+            Path options =
+                    files.filter(file -> file.getFileName().toString().startsWith("OPTIONS-"))
+                            .max(Comparator.naturalOrder())
+                            .orElseThrow();
+            assertThat(Files.readAllLines(options))
+                    .map(String::strip)
+                    .contains("compression=kZSTD", "max_background_jobs=3", "block_size=16384")
+                    .contains("atomic_flush=true", "format_version=6", "max_open_files=512");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"atomic_flush", "comparator", "compaction_style", "ttl", "wal_dir"})
+    void optionThatCouldLoseRowsIsRefused(String name) {
+        assertThatThrownBy(() -> HASHED.withOption(name, "0"))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining(name + "' cannot be set")
+                .hasMessageContaining("compression");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "compression, zip",
+        "max_open_files, many",
+        "block_size, 0",
+        "compression, kZSTD;compaction_style=kCompactionStyleFIFO"
+    })
+    void invalidValueIsRefused(String name, String value) {
+        assertThatThrownBy(() -> HASHED.withOption(name, value))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining(name + "=" + value);
+    }
+}
