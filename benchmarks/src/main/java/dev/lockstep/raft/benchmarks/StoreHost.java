@@ -90,7 +90,7 @@ public final class StoreHost {
             case "ready" -> ready.isDone() ? 1 : 0;
             case "applied" -> status.applied();
             case "heap" -> JoinHost.liveHeapBytes();
-            case "peak-resident" -> peakResidentBytes();
+            case "peak-resident" -> ResidentMemory.peakBytes();
             default -> throw new IllegalArgumentException(command[0]);
         };
     }
@@ -138,13 +138,5 @@ public final class StoreHost {
                                 WRITE_GAP_MILLIS,
                                 TimeUnit.MILLISECONDS);
         return index;
-    }
-
-    private static long peakResidentBytes() throws IOException {
-        return Files.readAllLines(Path.of("/proc/self/status")).stream()
-                .filter(line -> line.startsWith("VmHWM:"))
-                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) << 10)
-                .findFirst()
-                .orElseThrow();
     }
 }

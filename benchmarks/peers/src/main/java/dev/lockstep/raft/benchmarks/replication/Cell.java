@@ -1,27 +1,34 @@
 package dev.lockstep.raft.benchmarks.replication;
 
 import dev.lockstep.raft.benchmarks.replication.adapter.Product;
+import dev.lockstep.raft.benchmarks.replication.adapter.StoreMode;
 import dev.lockstep.raft.benchmarks.replication.load.Load;
 import dev.lockstep.raft.benchmarks.replication.report.Scenario;
 import org.jspecify.annotations.Nullable;
 
 /** One load in one suite. */
-record Cell(Suite suite, Load load, int groups) {
+record Cell(Suite suite, Load load, int groups, @Nullable StoreMode store) {
     /** Above this, a log and several threads per group exceed a node's memory. */
     private static final int MAX_PEER_GROUPS = 256;
 
     Cell(Suite suite, Load load) {
-        this(suite, load, 1);
+        this(suite, load, 1, null);
     }
 
     Topology topology() {
-        return suite.topology(groups);
+        return suite.topology(groups, store);
     }
 
     /** Returns the reason why a system cannot run this cell, or null if it can. */
-    @Nullable String obstacle(Product product) {
-        if (suite == Suite.ROCKSDB && !product.hasRocksDbStore()) {
+    @Nullable String obstacle(Product product, Launcher launcher) {
+        if (store != null && !product.hasRocksDbStore()) {
             return "the adapter has no RocksDB state machine";
+        }
+        if (store != null && product.isRelease()) {
+            String needed = store == StoreMode.UNHASHED ? "RocksSettings" : "RocksStateMachine";
+            if (launcher.lacksClass(product, "dev.lockstep.raft.rocksdb." + needed)) {
+                return "this commit has no " + needed;
+            }
         }
         String reason = product.unsupported().get(suite.requires());
         return reason == null && groups > MAX_PEER_GROUPS && !product.isLockstep()
@@ -30,6 +37,9 @@ record Cell(Suite suite, Load load, int groups) {
     }
 
     Scenario scenario() {
+        if (store != null) {
+            return new Scenario(suite + "-" + (load.isRead() ? "read" : store), load.label());
+        }
         return new Scenario(
                 suite == Suite.GROUPS ? groups + "-groups" : suite.toString(), load.label());
     }

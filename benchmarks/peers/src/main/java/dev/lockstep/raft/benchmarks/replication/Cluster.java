@@ -61,7 +61,7 @@ final class Cluster implements AutoCloseable {
                             i,
                             size,
                             groups,
-                            topology.rocksDb(),
+                            topology.store(),
                             firstPort,
                             !delay.isZero(),
                             keyStore,

@@ -22,7 +22,7 @@ record ColdStart(Launcher launcher, Report report, List<Integer> marks) {
     void run(Product product, Load load, int round) throws InterruptedException {
         int reached = 0;
         try (Cluster cluster = new Cluster()) {
-            cluster.start(launcher, product, Suite.START.topology(1));
+            cluster.start(launcher, product, Suite.START.topology(1, null));
             CpuTime before = cluster.cpuTime();
             long operations = 0;
             double seconds = 0;

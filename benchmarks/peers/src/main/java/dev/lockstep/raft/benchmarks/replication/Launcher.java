@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -31,6 +32,17 @@ record Launcher(Path run, Path classPaths, List<String> flags) {
         all.add("-Djava.io.tmpdir=" + Files.createDirectories(home.resolve(NodeConfig.DATA)));
         String json = new Gson().toJson(config);
         return new ChildJvm(home, all, classPath(product), Worker.class, product.toString(), json);
+    }
+
+    /** Returns whether a commit has been built, and has no class of this name. */
+    boolean lacksClass(Product release, String name) {
+        String file = name.replace('.', '/') + ".class";
+        try {
+            return Stream.of(classPath(release).split(File.pathSeparator, -1))
+                    .noneMatch(entry -> Files.exists(Path.of(entry, file)));
+        } catch (IOException e) {
+            return false; // starting a node reports it
+        }
     }
 
     private String classPath(Product product) throws IOException {

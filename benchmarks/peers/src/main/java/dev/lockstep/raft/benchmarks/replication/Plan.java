@@ -1,6 +1,7 @@
 package dev.lockstep.raft.benchmarks.replication;
 
 import dev.lockstep.raft.benchmarks.replication.adapter.Product;
+import dev.lockstep.raft.benchmarks.replication.adapter.StoreMode;
 import dev.lockstep.raft.benchmarks.replication.load.Load;
 import dev.lockstep.raft.benchmarks.replication.load.Route;
 import java.time.Duration;
@@ -64,6 +65,9 @@ final class Plan {
             split = ",",
             description = "Groups per cluster in the groups suite.")
     List<Integer> groups = new ArrayList<>(List.of(16, 256, 1_000));
+
+    @Option(names = "--stores", split = ",", description = "State machines in the rocksdb suite.")
+    List<StoreMode> stores = new ArrayList<>(List.of(StoreMode.values()));
 
     @Option(names = "--reads", split = ",", description = "Reads in flight.")
     List<Integer> reads = new ArrayList<>(List.of(1, 64));
@@ -132,9 +136,23 @@ final class Plan {
                     own.flatMap(
                             cell ->
                                     groups.stream()
-                                            .map(count -> new Cell(suite, cell.load(), count)));
+                                            .map(
+                                                    count ->
+                                                            new Cell(
+                                                                    suite,
+                                                                    cell.load(),
+                                                                    count,
+                                                                    null)));
+            case ROCKSDB -> stores.stream().flatMap(this::storeCells);
             default -> own;
         };
+    }
+
+    /** Only with {@link StoreMode#UPDATE} are both systems' databases tuned for reads. */
+    private Stream<Cell> storeCells(StoreMode store) {
+        Stream<Load> pointReads = store == StoreMode.UPDATE ? loads(Suite.READS) : Stream.empty();
+        return Stream.concat(loads(Suite.ROCKSDB), pointReads)
+                .map(load -> new Cell(Suite.ROCKSDB, load, 1, store));
     }
 
     private Stream<Load> loads(Suite suite) {

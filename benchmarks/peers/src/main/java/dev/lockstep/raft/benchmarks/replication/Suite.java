@@ -1,8 +1,10 @@
 package dev.lockstep.raft.benchmarks.replication;
 
 import dev.lockstep.raft.benchmarks.replication.adapter.Feature;
+import dev.lockstep.raft.benchmarks.replication.adapter.StoreMode;
 import java.time.Duration;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /** A group of measurements that can be selected. */
 enum Suite {
@@ -21,13 +23,13 @@ enum Suite {
     START,
     FAILOVER;
 
-    Topology topology(int groups) {
+    Topology topology(int groups, @Nullable StoreMode store) {
         return new Topology(
                 this == FIVE_NODES ? 5 : 3,
                 this == TLS,
                 Duration.ofMillis(this == DELAY ? 10 : 0),
                 groups,
-                this == ROCKSDB);
+                store);
     }
 
     Feature requires() {

@@ -47,7 +47,7 @@ final class WarmCluster implements AutoCloseable {
         this.product = product;
         this.warmUp = warmUp;
         this.cells = new ArrayList<>(cells);
-        this.cells.removeIf(cell -> cell.obstacle(product) != null);
+        this.cells.removeIf(cell -> cell.obstacle(product, launcher) != null);
         topology = cells.get(0).topology();
     }
 
@@ -72,7 +72,7 @@ final class WarmCluster implements AutoCloseable {
     /** Measures a cell and reports its sample. A cell that broke a cluster is not repeated. */
     void run(Cell cell, int round, Duration length, Supplier<Duration> othersCpu)
             throws IOException, InterruptedException {
-        String unsupported = cell.obstacle(product);
+        String unsupported = cell.obstacle(product, launcher);
         Sample sample;
         if (unsupported != null) {
             sample = Sample.notRun(round, unsupported);

@@ -90,8 +90,12 @@ public final class Worker {
         int bytes = load.bytes();
         LoadGenerator.Operation write = () -> adapter.write(Payloads.next(bytes));
         LoadGenerator.Operation forward = () -> adapter.forward(Payloads.next(bytes));
+        LoadGenerator.Operation read =
+                config.store() == null
+                        ? adapter::read
+                        : () -> adapter.readRow(Payloads.randomEarlierSequence());
         return switch (load.route()) {
-            case LEADER -> run(load, load.isRead() ? adapter::read : write, millis);
+            case LEADER -> run(load, load.isRead() ? read : write, millis);
             case SESSION -> run(load, () -> adapter.writeInSession(Payloads.next(bytes)), millis);
             case FOLLOWER -> run(load, forward, millis);
             case SPREAD -> {

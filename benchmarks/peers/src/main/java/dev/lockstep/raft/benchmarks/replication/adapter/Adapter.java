@@ -45,6 +45,15 @@ public interface Adapter {
         throw new UnsupportedOperationException("this adapter has no linearizable reads");
     }
 
+    /**
+     * Reads a command's row from RocksDB, as {@link #read} does. Fails if there is no such row.
+     *
+     * @param sequence the first eight bytes of the command
+     */
+    default CompletableFuture<?> readRow(long sequence) throws Exception {
+        throw new UnsupportedOperationException("this adapter has no RocksDB state machine");
+    }
+
     /** Tells a node that polls for work whether it should leave the CPU to another system. */
     default void setResting(boolean resting) {}
 

@@ -24,12 +24,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.rocksdb.RocksDBException;
 
 /** SOFAJRaft with its RocksDB log and Bolt transport, without snapshots. */
 final class JRaftAdapter implements Adapter {
     private final List<Counter> counters;
     private final List<PeerId> peers;
     private final List<Node> nodes = new ArrayList<>();
+    private final List<JRaftStore> stores = new ArrayList<>();
     private final JRaftForwarding forwarding;
 
     JRaftAdapter(NodeConfig config) throws IOException {
@@ -75,10 +77,13 @@ final class JRaftAdapter implements Adapter {
         options.setRaftMetaUri(config.directory("meta" + group).toString());
         options.setDisableCli(true);
         Counter counter = counters.get(group);
-        options.setFsm(
-                config.rocksDb()
-                        ? new JRaftStore(config.directory("store" + group), counter)
-                        : new CounterMachine(counter));
+        StoreMode mode = config.store();
+        if (mode == null) {
+            options.setFsm(new CounterMachine(counter));
+        } else {
+            stores.add(new JRaftStore(config.directory("store" + group), counter, mode));
+            options.setFsm(stores.get(group));
+        }
         options.getRaftOptions().setSync(true);
         options.getRaftOptions().setSyncMeta(true);
         options.getRaftOptions().setReadOnlyOptions(ReadOnlyOption.ReadOnlySafe);
@@ -143,6 +148,27 @@ final class JRaftAdapter implements Adapter {
                                 respond(0, response, status);
                             }
                         });
+        return response;
+    }
+
+    @Override
+    public CompletableFuture<?> readRow(long sequence) {
+        var response = new CompletableFuture<byte[]>();
+        ReadIndexClosure lookUp =
+                new ReadIndexClosure() {
+                    @Override
+                    public void run(Status status, long index, byte[] context) {
+                        try {
+                            if (!status.isOk()) {
+                                throw new IOException(status.toString());
+                            }
+                            response.complete(stores.get(0).read(StoreKeys.of(sequence)));
+                        } catch (IOException | RocksDBException | RuntimeException e) {
+                            response.completeExceptionally(e);
+                        }
+                    }
+                };
+        nodes.get(0).readIndex(new byte[0], lookUp);
         return response;
     }
 

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.CompressionType;
@@ -23,14 +24,13 @@ import org.rocksdb.WriteOptions;
 final class JRaftStore extends StateMachineAdapter {
     private static final byte[] APPLIED_KEY = {0};
 
-    /** Whether to read each old value, as {@code raft-rocksdb} does for its hash. */
-    private static final boolean LOOKS_UP = Boolean.getBoolean("store.lookups");
-
+    private final boolean readsOldValue;
     private final Counter counter;
     private final RocksDB database;
     private final WriteOptions unsynced;
 
-    JRaftStore(Path directory, Counter counter) throws IOException {
+    JRaftStore(Path directory, Counter counter, StoreMode mode) throws IOException {
+        readsOldValue = mode == StoreMode.UPDATE;
         this.counter = counter;
         try {
             database = RocksDB.open(options(), directory.toString());
@@ -40,18 +40,22 @@ final class JRaftStore extends StateMachineAdapter {
         unsynced = new WriteOptions().setDisableWAL(true);
     }
 
-    private static Options options() {
+    private Options options() {
         Options options =
                 new Options()
                         .setCreateIfMissing(true)
                         .setCompressionType(CompressionType.LZ4_COMPRESSION);
-        if (LOOKS_UP) {
+        if (readsOldValue) {
             options.setTableFormatConfig(
                     new BlockBasedTableConfig()
                             .setFilterPolicy(new BloomFilter(10))
                             .setBlockCache(new LRUCache(256 << 20)));
         }
         return options;
+    }
+
+    byte[] read(byte[] key) throws RocksDBException {
+        return Objects.requireNonNull(database.get(key), "a written row is missing");
     }
 
     @Override
@@ -65,7 +69,7 @@ final class JRaftStore extends StateMachineAdapter {
                 byte[] value = new byte[command.remaining()];
                 command.get(command.position(), value);
                 byte[] key = StoreKeys.of(command);
-                if (LOOKS_UP) {
+                if (readsOldValue) {
                     database.get(key);
                 }
                 batch.put(key, value);

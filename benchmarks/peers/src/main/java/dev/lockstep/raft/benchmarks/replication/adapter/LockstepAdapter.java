@@ -55,9 +55,10 @@ final class LockstepAdapter implements Adapter {
         counters = Counter.perGroup(config);
         for (Counter counter : counters) {
             String name = "counter" + groups.size();
+            StoreMode store = config.store();
             StateMachine machine =
-                    config.rocksDb()
-                            ? LockstepStore.create(config.directory(name), counter)
+                    store != null
+                            ? LockstepStore.create(config.directory(name), counter, store)
                             : new CounterMachine(counter);
             groups.add(host.open(name, machine));
         }
@@ -120,6 +121,11 @@ final class LockstepAdapter implements Adapter {
     @Override
     public CompletableFuture<?> read() {
         return group.read(Payload.EMPTY);
+    }
+
+    @Override
+    public CompletableFuture<?> readRow(long sequence) {
+        return group.read(Payload.wrap(StoreKeys.of(sequence)));
     }
 
     @Override

@@ -2,36 +2,52 @@ package dev.lockstep.raft.benchmarks.replication.adapter;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.rocksdb.ReadView;
+import dev.lockstep.raft.rocksdb.RocksSettings;
 import dev.lockstep.raft.rocksdb.RocksStateMachine;
-import dev.lockstep.raft.rocksdb.Table;
 import dev.lockstep.raft.rocksdb.Transaction;
 import dev.lockstep.raft.spi.StateMachine;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Objects;
 
-/** Puts each command into {@code raft-rocksdb}, with its defaults. */
+/** Puts each command into {@code raft-rocksdb}. */
 final class LockstepStore extends RocksStateMachine<Payload, Payload, Payload> {
     private final Counter counter;
+    private final boolean readsOldValue;
 
-    private LockstepStore(Path directory, Counter counter) {
+    private LockstepStore(Path directory, Counter counter, boolean readsOldValue) {
         super(RAW, directory);
         this.counter = counter;
+        this.readsOldValue = readsOldValue;
+    }
+
+    /** Keeps no hash of the rows. Lockstep 0.5 lacks the setting, and never runs this. */
+    private LockstepStore(Path directory, Counter counter) {
+        super(RAW, directory, RocksSettings.defaults().withoutRowHash());
+        this.counter = counter;
+        readsOldValue = false;
     }
 
     /** Hides this class from the caller, which also runs on releases without the module. */
-    static StateMachine create(Path directory, Counter counter) {
-        return new LockstepStore(directory, counter);
+    static StateMachine create(Path directory, Counter counter, StoreMode mode) {
+        return mode == StoreMode.UNHASHED
+                ? new LockstepStore(directory, counter)
+                : new LockstepStore(directory, counter, mode == StoreMode.UPDATE);
     }
 
     @Override
     protected Payload apply(Payload command, Transaction transaction) {
         ByteBuffer bytes = command.asByteBuffer();
-        transaction.put(Payload.wrap(StoreKeys.of(bytes)), command);
+        Payload key = Payload.wrap(StoreKeys.of(bytes));
+        if (readsOldValue) {
+            var unused = transaction.get(key);
+        }
+        transaction.put(key, command);
         return Payload.of(counter.apply(bytes));
     }
 
     @Override
     protected Payload read(Payload key, ReadView view) {
-        return view.getOrDefault(Table.RAW, key, Payload.EMPTY);
+        return Objects.requireNonNull(view.get(key), "a written row is missing");
     }
 }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of one node.
  *
- * @param rocksDb whether the state machine also puts each command into RocksDB
+ * @param store how the state machine also puts each command into RocksDB, or null if it does not
  * @param firstPort the start of the cluster's port range
  * @param proxied whether nodes reach each other through delay proxies
  * @param keyStore the file of the {@link SharedCertificate}, or null for plaintext
@@ -21,7 +21,7 @@ public record NodeConfig(
         int index,
         int nodes,
         int groups,
-        boolean rocksDb,
+        @Nullable StoreMode store,
         int firstPort,
         boolean proxied,
         @Nullable String keyStore,

@@ -116,7 +116,7 @@ public record Product(Library library, @Nullable String commit) {
 
     /** Returns whether the adapter can keep its state in RocksDB. */
     public boolean hasRocksDbStore() {
-        return equals(LOCKSTEP) || library == Library.JRAFT;
+        return isLockstep() || library == Library.JRAFT;
     }
 
     /** Returns whether a read waits for a quorum's responses to messages sent after it began. */

@@ -8,9 +8,12 @@ final class StoreKeys {
 
     private StoreKeys() {}
 
-    /** Applies Fibonacci hashing to the command's sequence number. */
     static byte[] of(ByteBuffer command) {
-        long sequence = command.getLong(command.position());
+        return of(command.getLong(command.position()));
+    }
+
+    /** Applies Fibonacci hashing to a command's sequence number. */
+    static byte[] of(long sequence) {
         return Counter.encode((sequence * 0x9E3779B97F4A7C15L) >>> (Long.SIZE - KEY_BITS));
     }
 }

@@ -3,6 +3,7 @@ package dev.lockstep.raft.benchmarks.replication.load;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Random;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Incompressible commands whose first eight bytes are unique in this process. Thread-safe. */
@@ -19,6 +20,11 @@ public final class Payloads {
     }
 
     private Payloads() {}
+
+    /** Returns the first eight bytes of one of the commands so far. */
+    public static long randomEarlierSequence() {
+        return 1 + ThreadLocalRandom.current().nextLong(SEQUENCE.get());
+    }
 
     public static byte[] next(int bytes) {
         long sequence = SEQUENCE.incrementAndGet();

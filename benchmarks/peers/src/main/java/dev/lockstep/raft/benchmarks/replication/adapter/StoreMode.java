@@ -1,0 +1,18 @@
+package dev.lockstep.raft.benchmarks.replication.adapter;
+
+import java.util.Locale;
+
+/** The work that a RocksDB state machine does for each command. */
+public enum StoreMode {
+    /** Reads the old value and writes a new one. */
+    UPDATE,
+    /** Writes without reading, with each system's defaults. */
+    PUT,
+    /** Like {@link #PUT}, but Lockstep keeps no hash of the rows, and so looks up no old value. */
+    UNHASHED;
+
+    @Override
+    public String toString() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,223 @@
+package dev.lockstep.raft.benchmarks;
+
+import dev.lockstep.raft.benchmarks.BudgetWorker.Action;
+import dev.lockstep.raft.benchmarks.BudgetWorker.Result;
+import dev.lockstep.raft.benchmarks.process.ChildJvm;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Measures stores that exceed their memory budget, beside earlier commits, in turns. */
+public final class BudgetBenchmark {
+    private static final String USAGE =
+            "Usage: benchmarks/run budget DIRECTORY [COMMIT...] [--cases=10x,100x,100-stores]"
+                    + " [--rounds=3] [--seconds=2]";
+    private static final String CURRENT = "current";
+    private static final List<String> JVM_FLAGS =
+            List.of("-Xms128m", "-Xmx128m", "-XX:+AlwaysPreTouch", "-XX:+UseSerialGC");
+    private static final Duration FILL_TIME = Duration.ofMinutes(5);
+    private static final int QUIET_POLL_MILLIS = 200;
+    private static final int QUIET_CPU_MILLIS = 20;
+    private static final int MAX_QUIET_POLLS = 300;
+
+    private final Path releases = Path.of(System.getProperty("releases", "."));
+    private final List<String> versions = new ArrayList<>(List.of(CURRENT));
+    private List<BudgetCase> cases = BudgetCase.ALL;
+    private int rounds = 3;
+    private Duration length = Duration.ofSeconds(2);
+
+    /** The samples by row of the table, and then by version. */
+    private final Map<String, Map<String, List<Double>>> samples = new LinkedHashMap<>();
+
+    private BudgetBenchmark() {}
+
+    /** Runs the benchmark and prints a table. Exits with 2 if an argument is invalid. */
+    public static void main(String[] arguments) throws IOException, InterruptedException {
+        if (List.of(arguments).contains("--help")) {
+            System.out.println(USAGE);
+            return;
+        }
+        BudgetBenchmark benchmark = new BudgetBenchmark();
+        try {
+            if (arguments.length == 0 || arguments[0].startsWith("--")) {
+                throw new IllegalArgumentException("the first argument must be a directory");
+            }
+            Stream.of(arguments).skip(1).forEach(benchmark::parse);
+        } catch (IllegalArgumentException e) {
+            System.err.println(e.getMessage() + "\n" + USAGE);
+            System.exit(2);
+        }
+        Path parent = Files.createDirectories(Path.of(arguments[0])).toAbsolutePath();
+        Path run = Files.createTempDirectory(parent, "run-");
+        for (BudgetCase shape : benchmark.cases) {
+            benchmark.run(shape, run.resolve(shape.name()));
+        }
+        benchmark.print();
+    }
+
+    private void parse(String argument) {
+        String value = argument.substring(argument.indexOf('=') + 1);
+        if (argument.matches("--rounds=[1-9]\\d{0,3}")) {
+            rounds = Integer.parseInt(value);
+        } else if (argument.matches("--seconds=([1-9]\\d{0,3}(\\.\\d)?|0\\.[1-9])")) {
+            length = Duration.ofMillis(Math.round(Double.parseDouble(value) * 1_000));
+        } else if (argument.startsWith("--cases=")) {
+            cases = Stream.of(value.split(",", -1)).distinct().map(BudgetCase::named).toList();
+        } else if (Files.isDirectory(releases.resolve(argument).resolve("raft-rocksdb"))) {
+            if (!versions.contains(argument)) {
+                versions.add(argument);
+            }
+        } else {
+            throw new IllegalArgumentException(
+                    "'" + argument + "' is neither a valid option nor a commit with raft-rocksdb");
+        }
+    }
+
+    private void run(BudgetCase shape, Path directory) throws IOException, InterruptedException {
+        Map<String, ChildJvm> workers = new LinkedHashMap<>();
+        try {
+            System.err.println(shape.name() + ": filling");
+            for (String phase : List.of("fill", "measure")) {
+                ChildJvm.stopAll(List.copyOf(workers.values()));
+                for (String version : versions) {
+                    workers.put(version, start(version, shape, directory, phase));
+                }
+                for (ChildJvm worker : workers.values()) {
+                    worker.receive(String.class, FILL_TIME);
+                }
+            }
+            for (ChildJvm worker : workers.values()) {
+                ask(worker, Action.WRITE, length.dividedBy(2));
+                ask(worker, Action.READ, length.dividedBy(2));
+            }
+            List<String> order = new ArrayList<>(versions);
+            for (int round = 1; round <= rounds; round++) {
+                System.err.println(shape.name() + ": round " + round);
+                for (String version : order) {
+                    measure(shape, version, Objects.requireNonNull(workers.get(version)), round);
+                }
+                Collections.rotate(order, -1);
+            }
+        } finally {
+            ChildJvm.stopAll(List.copyOf(workers.values()));
+            for (String version : versions) {
+                delete(directory.resolve(version).resolve("data"));
+            }
+        }
+    }
+
+    private ChildJvm start(String version, BudgetCase shape, Path directory, String phase)
+            throws IOException {
+        Path home = directory.resolve(version);
+        List<String> flags = new ArrayList<>(JVM_FLAGS);
+        flags.add("-Djava.io.tmpdir=" + Files.createDirectories(home.resolve("data")));
+        return new ChildJvm(
+                home, flags, classPath(version), BudgetWorker.class, shape.name(), phase);
+    }
+
+    private String classPath(String version) {
+        String own = ChildJvm.ownClassPath();
+        if (version.equals(CURRENT)) {
+            return own;
+        }
+        Stream<String> modules =
+                Stream.of("raft-core", "raft-rocksdb")
+                        .map(name -> releases.resolve(Path.of(version, name, "target", "classes")))
+                        .map(path -> path.toAbsolutePath().toString());
+        Stream<String> libraries =
+                Stream.of(own.split(File.pathSeparator, -1))
+                        .filter(entry -> !new File(entry).getName().startsWith("raft-"));
+        return Stream.concat(modules, libraries).collect(Collectors.joining(File.pathSeparator));
+    }
+
+    private void measure(BudgetCase shape, String version, ChildJvm worker, int round)
+            throws IOException, InterruptedException {
+        for (Action action : Action.values()) {
+            Duration before = worker.cpuTime();
+            Result result = ask(worker, action, length);
+            double cpuSeconds = worker.cpuTime().minus(before).toNanos() / 1e9;
+            String row = shape.name() + (action == Action.WRITE ? ": writes" : ": reads");
+            add(row + " per second", version, result.operations() * 1e9 / result.nanos());
+            add(row + " per CPU second", version, result.operations() / cpuSeconds);
+            if (round == rounds && action == Action.READ) {
+                double percent = 100.0 * result.peakUsedBytes() / ((long) shape.budgetMib() << 20);
+                add(shape.name() + ": peak use of the budget, %", version, percent);
+                double residentMib = result.peakResidentBytes() / 0x1p20;
+                add(shape.name() + ": peak resident MiB", version, residentMib);
+            }
+        }
+    }
+
+    /** Also waits for compaction, which would otherwise count against the next measurement. */
+    private static Result ask(ChildJvm worker, Action action, Duration length)
+            throws IOException, InterruptedException {
+        worker.send(new BudgetWorker.Request(action, length.toMillis()));
+        Result result = worker.receive(Result.class, length);
+        for (int poll = 0; poll < MAX_QUIET_POLLS; poll++) {
+            Duration before = worker.cpuTime();
+            Thread.sleep(QUIET_POLL_MILLIS);
+            if (worker.cpuTime().minus(before).toMillis() <= QUIET_CPU_MILLIS) {
+                return result;
+            }
+        }
+        throw new IOException("a store was still busy a minute after its last operation");
+    }
+
+    private void add(String row, String version, double value) {
+        samples.computeIfAbsent(row, key -> new LinkedHashMap<>())
+                .computeIfAbsent(version, key -> new ArrayList<>())
+                .add(value);
+    }
+
+    private void print() {
+        List<String> commits = versions.subList(1, versions.size());
+        StringBuilder table = new StringBuilder("| Median (range) | " + CURRENT + " |");
+        commits.forEach(commit -> table.append(" " + commit + " | Ratio to " + commit + " |"));
+        table.append("\n| --- |").append(" ---: |".repeat(1 + 2 * commits.size()));
+        samples.forEach(
+                (row, values) -> {
+                    List<Double> own = Objects.requireNonNull(values.get(CURRENT));
+                    table.append("\n| " + row + " | " + summary("%,.0f", own.stream()) + " |");
+                    for (String commit : commits) {
+                        List<Double> old = Objects.requireNonNull(values.get(commit));
+                        Stream<Double> ratios =
+                                IntStream.range(0, own.size())
+                                        .mapToObj(i -> own.get(i) / old.get(i));
+                        table.append(" " + summary("%,.0f", old.stream()) + " |");
+                        table.append(" " + summary("%.2f", ratios) + " |");
+                    }
+                });
+        System.out.println(table);
+    }
+
+    private static String summary(String format, Stream<Double> values) {
+        List<Double> sorted = values.sorted().toList();
+        int last = sorted.size() - 1;
+        double median = (sorted.get(last / 2) + sorted.get(sorted.size() / 2)) / 2;
+        String pattern = last == 0 ? format : format + " (" + format + "-" + format + ")";
+        return String.format(Locale.ROOT, pattern, median, sorted.get(0), sorted.get(last));
+    }
+
+    private static void delete(Path directory) throws IOException {
+        if (Files.exists(directory)) {
+            try (Stream<Path> files = Files.walk(directory)) {
+                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.delete(file);
+                }
+            }
+        }
+    }
+}
