@@ -194,8 +194,19 @@ final class Database {
                 batch.put(metadata, RECORDED_HASH, hashBytes);
             }
             db.write(options.writes, batch);
+            if (changes.containsValue(Optional.empty())) {
+                compactLastLevel();
+            }
             return batch.getDataSize() + (long) batch.count() * ROW_OVERHEAD_BYTES;
         }
+    }
+
+    /**
+     * A file that overlaps no other moves to the last level with its deleted rows, as those of a
+     * drained queue do. RocksDB looks for such files only when a snapshot is released.
+     */
+    private void compactLastLevel() {
+        db.releaseSnapshot(db.getSnapshot());
     }
 
     private void putRecords(WriteBatch batch, Map<String, Optional<String>> records)

@@ -9,7 +9,8 @@ import java.util.NavigableSet;
 /**
  * Remembers where recent ascending scans found their first row. RocksDB steps over every deleted
  * key until it compacts them, so polling the head of a queue or of a table of timers would
- * otherwise take time in proportion to the rows ever removed.
+ * otherwise take time in proportion to the rows removed since. Flushing and compacting them sooner
+ * instead costs a busy queue ten times the CPU.
  */
 final class EmptyRanges {
     private static final int CAPACITY = 64;

@@ -1,0 +1,68 @@
+package dev.lockstep.raft.rocksdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Deleted rows leave the store without a manual compaction. */
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class DeletedRowsTest {
+    private static final Table<Long, String> QUEUE = Table.of("queue", Table.LONG, Table.STRING);
+
+    @TempDir Path root;
+
+    private static void fillAndDrain(ScriptedMachine machine, long from, int rows)
+            throws IOException {
+        machine.run(
+                tx -> LongStream.range(from, from + rows).forEach(id -> tx.put(QUEUE, id, "x")));
+        machine.commit(List.of());
+        machine.run(tx -> LongStream.range(from, from + rows).forEach(id -> tx.delete(QUEUE, id)));
+        machine.commit(List.of());
+    }
+
+    private long tableFiles() {
+        try (Stream<Path> files = Files.list(root.resolve("db-0"))) {
+            return files.filter(file -> file.toString().endsWith(".sst")).count();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Test
+    void drainedQueueLeavesNoFileForEachSync() throws IOException {
+        try (var machine = ScriptedMachine.opened(root)) {
+            for (int round = 0; round < 30; round++) {
+                fillAndDrain(machine, round * 10L, 10);
+                machine.sync();
+            }
+
+            while (tableFiles() > 8) { // compactions run in the background
+                fillAndDrain(machine, 1_000, 1);
+            }
+            assertThat(machine.hasExistingData()).isFalse();
+        }
+    }
+
+    @Test
+    void scanOverManyDeletedRowsFlushesThem() throws IOException {
+        try (var machine = ScriptedMachine.opened(root)) {
+            fillAndDrain(machine, 0, 5_000);
+            assertThat(tableFiles()).isZero();
+
+            machine.run(tx -> assertThat(tx.scan(QUEUE)).isEmpty());
+
+            while (tableFiles() == 0) { // a write starts the flush
+                machine.commit(List.of());
+            }
+        }
+    }
+}
