@@ -181,7 +181,8 @@ final class ReplayedReplica<C, R> implements Closeable {
                             + source.baseIndex()
                             + ". Copy the directory of that store from the same stopped host (for a"
                             + " RocksStateMachine, the one passed to its constructor), and create"
-                            + " the state machine on the copy.");
+                            + " the state machine on the copy. Replay an online backup instead if the"
+                            + " group still serves.");
         } else {
             fillEmptyMachine(starts.last());
         }
