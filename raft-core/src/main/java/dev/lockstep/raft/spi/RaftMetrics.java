@@ -147,6 +147,14 @@ public interface RaftMetrics {
     /** Reports that a group was opened. Precedes all other calls for the group. */
     default void groupOpened(GroupId group) {}
 
+    /**
+     * Follows {@link #groupOpened} if the state machine is a {@link MeasuredStore}. Keep the view
+     * only until {@link #groupClosed}.
+     *
+     * @since 0.6
+     */
+    default void storeAttached(GroupId group, StoreMetrics store) {}
+
     /** Reports that a group was closed. Late measurements for it may still arrive. */
     default void groupClosed(GroupId group) {}
 

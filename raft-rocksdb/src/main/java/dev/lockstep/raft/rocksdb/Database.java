@@ -273,6 +273,10 @@ final class Database {
         return call(() -> db.getAggregatedLongProperty("rocksdb." + name));
     }
 
+    OptionalLong measure(RocksMetrics.Probe probe) {
+        return probe.tryRead(lock.readLock(), () -> closed ? null : db);
+    }
+
     RowSource latest() {
         return new Version(null);
     }

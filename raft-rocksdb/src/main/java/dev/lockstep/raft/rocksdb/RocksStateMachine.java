@@ -9,11 +9,13 @@ import dev.lockstep.raft.spi.ComparableState;
 import dev.lockstep.raft.spi.DescribedFormat;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.FormatChange;
+import dev.lockstep.raft.spi.MeasuredStore;
 import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.spi.StoreMetrics;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -37,7 +39,11 @@ import org.rocksdb.RocksDB;
  * @param <R> the type of the results of both
  */
 public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q, R>
-        implements CheckpointStateMachine, ComparableState, DescribedFormat, Closeable {
+        implements CheckpointStateMachine,
+                ComparableState,
+                DescribedFormat,
+                MeasuredStore,
+                Closeable {
     /** The codecs of a state machine whose commands, queries and results are raw bytes. */
     public static final Codecs<Payload, Payload, Payload> RAW =
             new Codecs<>(Table.BYTES, Table.BYTES, Table.BYTES);
@@ -216,6 +222,11 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    @Override
+    public final StoreMetrics liveStoreMetrics() {
+        return store.metrics();
     }
 
     @Override

@@ -70,6 +70,10 @@ final class Store {
         return current;
     }
 
+    RocksMetrics metrics() {
+        return new RocksMetrics(() -> batch, settings.memory());
+    }
+
     private synchronized IllegalStateException unavailable() {
         return new IllegalStateException(
                 "the store in "

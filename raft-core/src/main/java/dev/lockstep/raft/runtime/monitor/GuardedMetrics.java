@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.spi.RaftMetrics;
+import dev.lockstep.raft.spi.StoreMetrics;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -226,6 +227,11 @@ public final class GuardedMetrics implements RaftMetrics {
     @Override
     public void groupOpened(GroupId group) {
         call(each -> each.groupOpened(group));
+    }
+
+    @Override
+    public void storeAttached(GroupId group, StoreMetrics store) {
+        call(each -> each.storeAttached(group, store));
     }
 
     @Override

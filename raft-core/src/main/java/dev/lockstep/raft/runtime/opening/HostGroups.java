@@ -26,8 +26,10 @@ import dev.lockstep.raft.runtime.turn.GroupContext;
 import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.MeasuredStore;
 import dev.lockstep.raft.spi.MemoryUse;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.spi.StoreMetrics;
 import dev.lockstep.raft.spi.StoredReplica;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -231,6 +233,8 @@ public final class HostGroups {
         CommandSchema schema = machine.commandSchema();
         String description = schema == null ? "" : schema.description();
         long codeHash = schema == null ? 0 : schema.codeHash();
+        StoreMetrics storeMetrics =
+                machine instanceof MeasuredStore measured ? measured.liveStoreMetrics() : null;
         GroupHandle handle;
         LoopPlacement.Assignment assignment;
         long seed;
@@ -295,6 +299,9 @@ public final class HostGroups {
             noLongerMember.remove(group);
         }
         first.metrics().groupOpened(group);
+        if (storeMetrics != null) {
+            first.metrics().storeAttached(group, storeMetrics);
+        }
         NodeId self = store.identity().node();
         if (options.isStandby(self)) {
             new GroupJoiner(handle, self, MembershipChange.Action.ADD_LEARNER).requestIfEmpty();

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The meters of one group, or of all groups if group tags are disabled. */
 final class GroupMeters {
-    private final Registered registered;
+    final Registered registered;
     final Timer commit;
     final Timer applyWait;
     final Timer apply;

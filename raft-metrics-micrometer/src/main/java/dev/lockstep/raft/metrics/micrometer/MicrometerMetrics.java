@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.RaftMetrics;
+import dev.lockstep.raft.spi.StoreMetrics;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.util.Map;
@@ -39,6 +40,7 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
     private final boolean histograms;
     private final Registered ofHost;
     private final HostMeters host;
+    private final StoreMeters stores;
 
     /** Empty if group tags are disabled. */
     private final Map<GroupId, GroupMeters> groups = new ConcurrentHashMap<>();
@@ -56,6 +58,7 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
         histograms = from.histograms;
         ofHost = new Registered(registry, tags, histograms);
         host = new HostMeters(ofHost);
+        stores = new StoreMeters(ofHost);
         allGroups = tagsGroups ? null : new GroupMeters(ofHost);
     }
 
@@ -88,6 +91,7 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
         closed = true;
         bound = null;
         ofHost.removeAll();
+        stores.clear();
         groups.keySet().forEach(this::groupClosed);
     }
 
@@ -111,7 +115,16 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
     }
 
     @Override
+    public void storeAttached(GroupId group, StoreMetrics store) {
+        if (!closed) {
+            GroupMeters meters = groups.get(group);
+            stores.add(group, store, meters == null ? null : meters.registered);
+        }
+    }
+
+    @Override
     public void groupClosed(GroupId group) {
+        stores.remove(group);
         GroupMeters meters = groups.remove(group);
         if (meters != null) {
             meters.removeAll();

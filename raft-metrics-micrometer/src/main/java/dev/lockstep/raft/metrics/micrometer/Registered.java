@@ -2,6 +2,7 @@ package dev.lockstep.raft.metrics.micrometer;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -10,6 +11,7 @@ import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
@@ -81,6 +83,16 @@ final class Registered {
                         .description(description)
                         .tags(tags.and(extraTags))
                         .register(registry));
+    }
+
+    /** Micrometer holds a counter's object weakly, but its function strongly. */
+    void counter(String name, String description, DoubleSupplier total) {
+        FunctionCounter unused =
+                track(
+                        FunctionCounter.builder(name, this, self -> total.getAsDouble())
+                                .description(description)
+                                .tags(tags)
+                                .register(registry));
     }
 
     /** Holds the supplier strongly, because it would otherwise be garbage collected. */

@@ -19,6 +19,7 @@ import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.spi.StoreMetrics;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import io.micrometer.core.instrument.Meter;
@@ -280,6 +281,7 @@ class MicrometerMetricsTest {
         first.loopStalled("log");
         first.lockWaited(groups.get(0).id(), "LOCK", true, 1);
         first.coordinationStarted(groups.get(0).id()); // registers the lease counters
+        first.storeAttached(groups.get(0).id(), new StoreMetrics() {});
 
         List<String> documented =
                 Files.readAllLines(Path.of("../docs/reference/metrics.md")).stream()
