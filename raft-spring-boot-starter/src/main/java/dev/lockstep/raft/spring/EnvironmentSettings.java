@@ -29,6 +29,7 @@ final class EnvironmentSettings {
                     "enabled",
                     "join",
                     "temporary",
+                    "stores.directory",
                     "coordination.enabled",
                     "coordination.group",
                     "coordination.client-name",

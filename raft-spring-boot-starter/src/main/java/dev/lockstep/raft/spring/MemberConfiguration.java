@@ -8,6 +8,7 @@ import dev.lockstep.raft.metrics.micrometer.MicrometerMetrics;
 import dev.lockstep.raft.metrics.micrometer.MicrometerTracing;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.StateMachine;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
@@ -66,6 +67,12 @@ final class MemberConfiguration implements DisposableBean {
     }
 
     @Bean
+    StoreDirectories lockstepStoreDirectories(Environment environment) {
+        return new Stores(environment, config.directory());
+    }
+
+    /** Depends on the state machines, so Spring closes them after it. */
+    @Bean
     RaftHost lockstepHost(
             Map<String, StateMachine> beans,
             ObjectProvider<MeterRegistry> registries,
@@ -85,6 +92,15 @@ final class MemberConfiguration implements DisposableBean {
         try {
             metrics.ifPresent(meters -> meters.bind(host));
             machines.forEach(join ? host::join : host::open);
+            if (temporary) {
+                Stores.checkTemporary(
+                        host.groups().stream()
+                                .filter(
+                                        group ->
+                                                machines.get(group.id().name())
+                                                        instanceof DurableStateMachine)
+                                .toList());
+            }
             return host;
         } catch (RuntimeException e) {
             try (host) { // Spring closes only the beans that it has received
