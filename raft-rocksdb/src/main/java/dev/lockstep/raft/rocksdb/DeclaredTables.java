@@ -19,13 +19,22 @@ final class DeclaredTables {
     private static final int MAX_WARNINGS = 16;
 
     /** The names that were warned of, shared by all groups that run one class. */
-    private static final ClassValue<Set<String>> WARNED =
-            new ClassValue<>() {
-                @Override
-                protected Set<String> computeValue(Class<?> type) {
-                    return ConcurrentHashMap.newKeySet();
-                }
-            };
+    private static final class Warned extends ClassValue<Set<String>> {
+        @Override
+        protected Set<String> computeValue(Class<?> type) {
+            return ConcurrentHashMap.newKeySet();
+        }
+
+        boolean add(Class<?> owner, Table<?, ?> table) {
+            Set<String> names = get(owner);
+            return names.size() < MAX_WARNINGS
+                    && !names.contains(table.name())
+                    && names.add(table.name());
+        }
+    }
+
+    private static final Warned UNDECLARED = new Warned();
+    private static final Warned UNORDERED = new Warned();
 
     private final Class<?> owner;
     private final Set<Table<?, ?>> all = new HashSet<>();
@@ -62,13 +71,27 @@ final class DeclaredTables {
         return null;
     }
 
+    /** Warns once if a scanned table has JSON keys, given a bound or a key of the scan. */
+    void onScan(Table<?, ?> table, byte[] key) {
+        if (table.hasJsonKeys(key) && UNORDERED.add(owner, table)) {
+            LOG.warn(
+                    "{} scans the table '{}', whose keys are JSON. They sort as text, with"
+                            + " components in alphabetical order and 10 before 9, so the order is"
+                            + " not that of the keys, and a range or prefix can miss rows or include"
+                            + " others. Use Table.keyOf for a record, or else Table.LONG or"
+                            + " Table.STRING. Existing rows need a migration: let commands move"
+                            + " them to a table with another name",
+                    owner.getName(),
+                    table.name());
+        }
+    }
+
     /** Warns once if a table that is in use is not declared. */
     void onUse(Table<?, ?> table) {
         if (table.isRaw() || contains(table) || byName.containsKey(table.name())) {
             return;
         }
-        Set<String> warned = WARNED.get(owner);
-        if (warned.size() < MAX_WARNINGS && warned.add(table.name())) {
+        if (UNDECLARED.add(owner, table)) {
             LOG.warn(
                     "{} uses the table '{}' without declaring it, so its rows are not checked when"
                             + " a replica opens. A release that cannot read them would pass the"

@@ -28,6 +28,14 @@ record KeyRange(byte[] from, byte @Nullable [] to) {
                 && (to == null || Arrays.compareUnsigned(key, to) < 0);
     }
 
+    KeyRange intersect(KeyRange other) {
+        return new KeyRange(
+                Arrays.compareUnsigned(from, other.from) >= 0 ? from : other.from,
+                to == null || (other.to != null && Arrays.compareUnsigned(other.to, to) < 0)
+                        ? other.to
+                        : to);
+    }
+
     /** Returns the part that a scan has yet to visit after a key. */
     KeyRange after(byte[] key, boolean descending) {
         return descending

@@ -73,7 +73,28 @@ public sealed class ReadView permits Transaction {
         return stream(table, table.range(from, to), true);
     }
 
-    /** Returns the rows whose encoded keys start with the encoded prefix, in ascending order. */
+    /**
+     * Returns the selected rows in ascending order.
+     *
+     * @since 0.6
+     */
+    public final <K, V> Stream<Row<K, V>> scan(Selection<K, V> selection) {
+        return stream(selection.table(), selection.range(false), false);
+    }
+
+    /**
+     * Returns the selected rows in descending order.
+     *
+     * @since 0.6
+     */
+    public final <K, V> Stream<Row<K, V>> scanDescending(Selection<K, V> selection) {
+        return stream(selection.table(), selection.range(true), true);
+    }
+
+    /**
+     * Returns the rows whose encoded keys start with the encoded prefix, in ascending order. A
+     * composite key is a prefix only of itself; select its components with {@link Table#where}.
+     */
     public final <K, V> Stream<Row<K, V>> scanPrefix(Table<K, V> table, K prefix) {
         return stream(table, KeyRange.startingWith(table.encodeKey(prefix)), false);
     }
@@ -81,6 +102,7 @@ public sealed class ReadView permits Transaction {
     private <K, V> Stream<Row<K, V>> stream(Table<K, V> table, KeyRange range, boolean descending) {
         checkValid();
         tables.onUse(table);
+        tables.onScan(table, range.from());
         Scan scan = new Scan(stored, changes, range, descending);
         return StreamSupport.stream(
                 new Spliterators.AbstractSpliterator<Row<K, V>>(
@@ -89,6 +111,7 @@ public sealed class ReadView permits Transaction {
                     public boolean tryAdvance(Consumer<? super Row<K, V>> action) {
                         Row<byte[], byte[]> row = advance(scan);
                         if (row != null) {
+                            tables.onScan(table, row.key());
                             action.accept(table.decode(row));
                         }
                         return row != null;

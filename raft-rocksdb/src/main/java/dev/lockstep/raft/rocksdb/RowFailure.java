@@ -30,7 +30,8 @@ record RowFailure(Row<byte[], byte[]> row, boolean inKey, Throwable cause) {
 
     /** Returns whether the codec may be one that only encodes. A lookup never decodes a key. */
     boolean mayBeOneWay() {
-        return inKey || cause instanceof UnsupportedOperationException;
+        return (inKey && !(cause instanceof KeyCodec.UnreadableKeyException))
+                || cause instanceof UnsupportedOperationException;
     }
 
     String describe(DeclaredTables tables) {

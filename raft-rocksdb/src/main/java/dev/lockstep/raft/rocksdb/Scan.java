@@ -30,6 +30,7 @@ final class Scan {
         this.changes = changes;
         this.remaining = range;
         this.descending = descending;
+        this.exhausted = range.isEmpty();
     }
 
     @Nullable Row<byte[], byte[]> next() {

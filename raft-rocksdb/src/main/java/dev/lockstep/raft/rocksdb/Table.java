@@ -2,6 +2,7 @@ package dev.lockstep.raft.rocksdb;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.spi.DescribedFormat;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -11,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A typed, ordered map within a store. A table holds no data, so declare it as a constant.
  *
- * <p>Rows are ordered by the unsigned bytes of their encoded keys. Both codecs must encode a value
+ * <p>Rows are ordered by the unsigned bytes of their encoded keys. {@link #STRING}, {@link #LONG}
+ * and {@link #keyOf} preserve the order of keys, and JSON does not. Both codecs must encode a value
  * to the same bytes on every replica, because replicas compare the stored bytes.
  *
  * @param <K> the type of keys
@@ -56,6 +58,65 @@ public final class Table<K, V> {
         return new Table<>(name, keys, values);
     }
 
+    /**
+     * Creates a codec for composite keys, which orders records by their first component, then by
+     * the second, and so on. A component is a {@code String}, {@code long}, {@code int}, {@code
+     * short}, {@code byte}, {@code boolean}, {@code double}, {@code UUID}, {@code Instant}, {@code
+     * LocalDate}, {@code byte[]}, {@link Payload}, enum or such a record, and is never null.
+     *
+     * <p>Text is ordered by code point, bytes and UUIDs as unsigned, and enums as declared. A later
+     * release may rename components and constants, widen an integer, and append constants. The
+     * codec is a {@link DescribedFormat} that reports other changes.
+     *
+     * @throws IllegalArgumentException if a component has another type, or the record's module does
+     *     not give this one access to it
+     * @since 0.6
+     */
+    public static <K extends Record> Codec<K> keyOf(Class<K> type) {
+        return new KeyCodec<>(type);
+    }
+
+    /**
+     * Selects the rows whose {@linkplain #keyOf composite keys} start with exactly these
+     * components. A nested record counts as one. Without arguments it selects all rows, whatever
+     * the codec.
+     *
+     * @throws IllegalArgumentException if the keys are not composite, there are too many values, or
+     *     one is null or not of its component's type. Integers of any width are accepted
+     * @since 0.6
+     */
+    public Selection<K, V> where(Object... leading) {
+        if (leading == null) {
+            throw new IllegalArgumentException("a key cannot hold null");
+        }
+        Payload components =
+                leading.length == 0 ? Payload.EMPTY : compositeKeys().encodeComponents(0, leading);
+        return new Selection<>(this, leading.length, concat(prefix, components));
+    }
+
+    KeyCodec<K> compositeKeys() {
+        if (keys instanceof KeyCodec<K> composite) {
+            return composite;
+        }
+        throw new IllegalArgumentException(
+                "the keys of the table '"
+                        + name
+                        + "' have no components, because their codec is not from Table.keyOf");
+    }
+
+    /** Returns whether the keys are JSON, judged by their codec or by one stored key. */
+    boolean hasJsonKeys(byte[] key) {
+        if (keys == STRING || keys == LONG || keys == BYTES) {
+            return false;
+        }
+        // JsonCodecs makes codecs for commands. Others show by their bytes.
+        return (keys instanceof DescribedFormat && keys.commandSchema() != null)
+                || (key.length > prefix.length + 2
+                        && key[prefix.length] == '{'
+                        && key[prefix.length + 1] == '"'
+                        && key[key.length - 1] == '}');
+    }
+
     String name() {
         return name;
     }
@@ -78,7 +139,10 @@ public final class Table<K, V> {
     }
 
     byte[] encodeKey(K key) {
-        Payload encoded = keys.encode(Objects.requireNonNull(key, "key"));
+        return concat(prefix, keys.encode(Objects.requireNonNull(key, "key")));
+    }
+
+    static byte[] concat(byte[] prefix, Payload encoded) {
         return ByteBuffer.allocate(prefix.length + encoded.size())
                 .put(prefix)
                 .put(encoded.asByteBuffer())

@@ -55,6 +55,9 @@ final class TableCheck {
 
     private Coverage check(@Nullable TableRecord record) throws IOException {
         RowSample sample = RowSample.of(database.latest(), range);
+        if (record != null && !sample.rows().isEmpty()) {
+            refuseMovedKeys(record);
+        }
         List<RowFailure> failures = new ArrayList<>();
         for (Row<byte[], byte[]> row : sample.rows()) {
             RowFailure failure = decode(row);
@@ -88,6 +91,27 @@ final class TableCheck {
             return Coverage.ALL;
         }
         return record.coverage();
+    }
+
+    /** Keys whose components or constants have moved may decode, but as other keys. */
+    private void refuseMovedKeys(TableRecord record) throws IOException {
+        List<String> moves = List.of();
+        for (RowFormat format : record.formats()) {
+            for (Table<?, ?> table : tables) {
+                moves =
+                        table.keys() instanceof KeyCodec<?> keys
+                                ? keys.movesSince(format.keys())
+                                : List.of();
+                if (moves.isEmpty()) {
+                    return;
+                }
+            }
+        }
+        if (!moves.isEmpty()) {
+            throw new IOException(
+                    "the keys of the table '%s' would be misread: %s. %s"
+                            .formatted(name, String.join("; ", moves), KeyCodec.REMEDY));
+        }
     }
 
     private boolean mustHalt(@Nullable TableRecord record, List<RowFailure> failures, int sampled) {

@@ -1,0 +1,75 @@
+package com.example.inventory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import dev.lockstep.raft.jackson.JsonCodecs;
+import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.rocksdb.ReadView;
+import dev.lockstep.raft.rocksdb.RocksStateMachine;
+import dev.lockstep.raft.rocksdb.Table;
+import dev.lockstep.raft.rocksdb.Transaction;
+import dev.lockstep.raft.testkit.cluster.RaftCluster;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** Is here because neither of raft-rocksdb and raft-jackson depends on the other. */
+class JsonKeysTest {
+    record Key(long id) {}
+
+    private static final class Scanner extends RocksStateMachine<String, String, Long> {
+        Scanner(Path directory) {
+            super(PageViews.CODECS, directory);
+        }
+
+        @Override
+        protected Long apply(String command, Transaction tx) {
+            Codec<Key> json = JsonCodecs.of(Key.class);
+            tx.put(Table.of("unscanned", json, Table.STRING), new Key(1), "");
+            return scan(tx, "record", json, new Key(1))
+                    + scan(tx, "number", JsonCodecs.of(Long.class), 1L)
+                    + scan(tx, "wrapped", Codec.of(json::encode, json::decode), new Key(1))
+                    + scan(tx, "composite", Table.keyOf(Key.class), new Key(1))
+                    + scan(tx, "custom", Codec.of(Table.LONG::encode, Table.LONG::decode), 1L)
+                    + scan(tx, "text", Table.STRING, "{\"id\":1}");
+        }
+
+        private static <K> long scan(Transaction tx, String name, Codec<K> keys, K key) {
+            Table<K, String> table = Table.of(name, keys, Table.STRING);
+            tx.put(table, key, "");
+            return tx.scan(table).count();
+        }
+
+        @Override
+        protected Long read(String query, ReadView view) {
+            return 0L;
+        }
+    }
+
+    @Test
+    void scanOfJsonKeysWorksAndWarnsOnce() {
+        Logger logger = (Logger) LoggerFactory.getLogger(RocksStateMachine.class);
+        ListAppender<ILoggingEvent> logged = new ListAppender<>();
+        logged.start();
+        logger.addAppender(logged);
+        logger.setLevel(Level.WARN);
+        logger.setAdditive(false);
+        try (RaftCluster cluster = RaftCluster.simulated(1, 1)) {
+            var client = cluster.openDurable("g", Scanner::new).onLeader().typed(PageViews.CODECS);
+            assertThat(client.propose("").join()).isEqualTo(6);
+            assertThat(client.propose("").join()).isEqualTo(6);
+        } finally {
+            logger.setAdditive(true);
+            logger.setLevel(null);
+            logger.detachAppender(logged);
+        }
+        assertThat(logged.list)
+                .filteredOn(event -> event.getMessage().contains("Table.keyOf"))
+                .extracting(event -> event.getArgumentArray()[1])
+                .containsExactly("record", "number", "wrapped");
+    }
+}
