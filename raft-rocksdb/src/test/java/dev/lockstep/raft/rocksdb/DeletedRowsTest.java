@@ -60,9 +60,11 @@ class DeletedRowsTest {
 
             machine.run(tx -> assertThat(tx.scan(QUEUE)).isEmpty());
 
-            while (tableFiles() == 0) { // a write starts the flush
-                machine.commit(List.of());
+            fillAndDrain(machine, 0, 1); // the next write of a row starts the flush
+            while (tableFiles() == 0 && !Thread.interrupted()) {
+                Thread.onSpinWait();
             }
+            assertThat(tableFiles()).isPositive();
         }
     }
 }
