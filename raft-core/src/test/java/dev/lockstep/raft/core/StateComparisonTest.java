@@ -5,6 +5,7 @@ import static dev.lockstep.raft.core.CoreProbe.witness;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.groups.Tuple.tuple;
 
+import dev.lockstep.raft.core.divergence.ComparisonKind;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Effect.StatesCompared.Outcome;
 import dev.lockstep.raft.core.event.Event;
@@ -24,6 +25,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.model.StateHash.Part;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -418,6 +420,78 @@ class StateComparisonTest {
 
         assertThat(leader.sent(StateVerdict.class)).isEmpty();
         assertThat(leader.core.standing(id(3), 0)).isEqualTo(Standing.DIFFERS);
+    }
+
+    private static StateHash schemed(long index, long scheme, long commonPart) {
+        return new StateHash(index, 11, 22, false, 0)
+                .withScheme(scheme, scheme + commonPart)
+                .withParts(Map.of(0L, commonPart, scheme, 1L));
+    }
+
+    @Test
+    void otherSchemeIsJudgedByTheCommonParts() {
+        CoreProbe leader = leaderOf(3);
+        own(leader, schemed(40, 1, 10));
+        report(leader, 2, schemed(40, 1, 10));
+        report(leader, 3, schemed(40, 2, 10));
+        assertThat(outcomes(leader)).containsExactly(Outcome.AGREED);
+
+        own(leader, schemed(80, 1, 10));
+        report(leader, 2, schemed(80, 1, 10));
+        report(leader, 3, schemed(80, 2, 11));
+        assertThat(leader.sentTo(3, StateVerdict.class)).hasSize(1);
+    }
+
+    @Test
+    void partsAreRequestedAtFirstAndWhileSchemesDiffer() {
+        CoreProbe leader = leaderOf(3);
+        leader.event(new Event.CompareStates());
+        own(leader, schemed(40, 1, 10));
+        report(leader, 2, schemed(40, 1, 10));
+        List<Entry> entries = new ArrayList<>(appended(leader));
+        leader.event(new Event.CompareStates());
+        entries.addAll(appended(leader));
+        report(leader, 3, schemed(40, 2, 10));
+        leader.event(new Event.CompareStates());
+        entries.addAll(appended(leader));
+
+        assertThat(entries)
+                .map(entry -> ComparisonKind.of(entry.payload()).hasParts())
+                .containsExactly(true, false, true);
+    }
+
+    @Test
+    void comparisonsOfTheLogDoNotDisplaceASlowOneOfTheState() {
+        CoreProbe leader = leaderOf(3);
+        own(leader, schemed(40, 1, 10));
+        report(leader, 2, schemed(40, 1, 10));
+        for (long index = 41; index < 60; index++) {
+            own(leader, new StateHash(index, 11, 22, false, 0));
+        }
+
+        report(leader, 3, schemed(40, 1, 11));
+
+        assertThat(leader.sentTo(3, StateVerdict.class)).hasSize(1);
+    }
+
+    @Test
+    void leaderGivesWayToAReplicaThatOpenedEarlier() {
+        CoreProbe leader = leaderOf(2);
+        leader.event(new Event.StandingChanged(Standing.CLEARED, 20));
+        own(leader, RIGHT);
+        leader.receive(2, new StateReport(TERM, OTHER_MACHINE, Standing.CLEARED, 10));
+
+        assertThat(leader.core.standing(id(2), 10)).isEqualTo(Standing.UNCOMPARED);
+        assertThat(leader.core.standing(id(1), 20)).isEqualTo(Standing.DIFFERS);
+    }
+
+    @Test
+    void soleFullVoterIsClearedUnlessItHasDiffered() {
+        CoreProbe leader = leaderOf(1);
+        assertThat(leader.core.standing(id(1), 0)).isEqualTo(Standing.CLEARED);
+
+        leader.event(new Event.StandingChanged(Standing.DIFFERS, 0));
+        assertThat(leader.core.standing(id(1), 0)).isEqualTo(Standing.UNCOMPARED);
     }
 
     @Test
