@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.LRUCache;
+import org.rocksdb.HyperClockCache;
 import org.rocksdb.RocksDB;
 import org.rocksdb.WriteBufferManager;
 
@@ -25,7 +25,7 @@ public final class RocksMemory {
     private @Nullable Allocation allocation;
     private int users;
 
-    record Allocation(LRUCache cache, WriteBufferManager buffers) {}
+    record Allocation(HyperClockCache cache, WriteBufferManager buffers) {}
 
     private RocksMemory(long bytes) {
         this.bytes = bytes;
@@ -67,7 +67,8 @@ public final class RocksMemory {
     synchronized Allocation acquire() {
         if (allocation == null) {
             RocksDB.loadLibrary();
-            LRUCache cache = new LRUCache(bytes, -1, false, 0.5);
+            HyperClockCache cache =
+                    new HyperClockCache(bytes, 0, -1, false); // its lookups take no lock
             allocation = new Allocation(cache, new WriteBufferManager(bytes / 2, cache));
         }
         users++;
