@@ -305,6 +305,8 @@ public final class RaftCore {
             onStandingChanged(changed);
         } else if (event instanceof Event.SpaceChanged changed) {
             storage.onSpaceChanged(changed.space());
+        } else if (event instanceof Event.StoreFull store) {
+            storage.onStoreFull(store.isFull());
         } else if (event instanceof Event.WriteRefused unwritten) {
             storage.onWriteRefused(unwritten.log());
         } else if (event instanceof Event.Failed failed) {

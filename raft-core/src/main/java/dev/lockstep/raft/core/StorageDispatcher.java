@@ -39,12 +39,21 @@ final class StorageDispatcher {
 
     void onSpaceChanged(LogRoom space) {
         boolean resumed = state.disk.spaceChanged(space);
-        state.health.diskFull(state.disk.isFull());
-        if (state.disk.isFull() && roles.current() instanceof Leader) {
-            roles.current().onActivity(null, false); // wake up to transfer leadership
-        }
+        updateHealth();
         if (resumed) {
             roles.current().acknowledgeAgain();
+        }
+    }
+
+    void onStoreFull(boolean isFull) {
+        state.disk.storeFull(isFull);
+        updateHealth();
+    }
+
+    private void updateHealth() {
+        state.health.diskFull(state.disk.refusesProposals());
+        if (state.disk.refusesProposals() && roles.current() instanceof Leader) {
+            roles.current().onActivity(null, false); // wake up to transfer leadership
         }
     }
 

@@ -14,7 +14,10 @@ public non-sealed class NotDone extends RaftException {
     public enum Reason {
         /** No leader was reachable before the timeout. */
         NO_LEADER,
-        /** This replica did not apply the log far enough for the read before the timeout. */
+        /**
+         * This replica did not apply the log far enough for the read before the timeout, or cannot
+         * read its state. Another replica may answer.
+         */
         BEHIND,
         /** A bounded queue is full. See {@link Overloaded}. */
         OVERLOADED,

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * @param times how often it has occurred
  * @param group the first group affected, or {@code null} for a host-wide error
  * @param code a stable identifier: the name of a {@link Fault.Code}, {@code SNAPSHOT_FAILED},
- *     {@code STATES_DIFFER} or {@code LOOP_STALLED}
+ *     {@code STATES_DIFFER}, {@code STORE_CORRUPT} or {@code LOOP_STALLED}
  * @param message what happened and what to do
  */
 public record RecentError(

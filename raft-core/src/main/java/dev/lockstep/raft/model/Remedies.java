@@ -13,7 +13,11 @@ final class Remedies {
     static List<String> codes() {
         return Stream.concat(
                         Stream.of(Fault.Code.values()).map(Fault.Code::name),
-                        Stream.of("SNAPSHOT_FAILED", "STATES_DIFFER", "LOOP_STALLED"))
+                        Stream.of(
+                                "SNAPSHOT_FAILED",
+                                "STATES_DIFFER",
+                                "LOOP_STALLED",
+                                "STORE_CORRUPT"))
                 .toList();
     }
 
@@ -24,6 +28,8 @@ final class Remedies {
                     "Check free space and the state machine's snapshot code, then run 'lockstep snapshot'. The log grows until a snapshot succeeds.";
             case "STATES_DIFFER" ->
                     "Look for nondeterminism or different code versions in the state machine, or a changed stateHash without a new stateHashVersion. Keep every directory until you know which replica is right.";
+            case "STORE_CORRUPT" ->
+                    "Check the disk, and take a backup from another replica with 'lockstep backup'. Only if that succeeds, run 'lockstep reset NODE --group GROUP' for this one. Otherwise keep its files, which may be the last copy, and restore a backup.";
             case "LOOP_STALLED" ->
                     "Find the blocked thread's stack in the log. Check the disk, and move blocking work out of listeners, callbacks and the state machine.";
             default ->

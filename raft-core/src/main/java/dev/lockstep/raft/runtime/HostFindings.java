@@ -16,6 +16,7 @@ import dev.lockstep.raft.runtime.health.Phrases;
 import dev.lockstep.raft.runtime.health.ReadinessCheck;
 import dev.lockstep.raft.runtime.health.Refusals;
 import dev.lockstep.raft.runtime.health.ResourceChecks;
+import dev.lockstep.raft.runtime.health.StoreCheck;
 import dev.lockstep.raft.runtime.health.TimerCheck;
 import dev.lockstep.raft.runtime.health.VolumeCheck;
 import dev.lockstep.raft.runtime.health.ZoneCheck;
@@ -54,6 +55,7 @@ public final class HostFindings {
     private final CapabilityTable capabilities;
     private final WitnessCheck witnesses;
     private final VolumeCheck volumes;
+    private final StoreCheck stores;
     private final List<Supplier<List<HostFinding>>> sources = new CopyOnWriteArrayList<>();
     private final List<Supplier<PortCertificates>> ports = new CopyOnWriteArrayList<>();
 
@@ -75,6 +77,7 @@ public final class HostFindings {
         this.capabilities = capabilities;
         this.witnesses = witnesses;
         volumes = new VolumeCheck("lockstep-" + self + "-volumes", store::volumes);
+        stores = new StoreCheck("lockstep-" + self + "-stores", this::views, store::volumes);
         ports.add(
                 () ->
                         new PortCertificates(
@@ -219,6 +222,12 @@ public final class HostFindings {
         all.addAll(ComparisonCheck.run(members));
     }
 
+    private Map<String, GroupView> views() {
+        Map<String, GroupView> views = new TreeMap<>();
+        inspector.groups().forEach(group -> views.put(group.group().name(), group.view()));
+        return views;
+    }
+
     private void checkHost(List<HostFinding> all) {
         Fault disk = inspector.diskFault();
         if (disk != null
@@ -240,6 +249,7 @@ public final class HostFindings {
         all.addAll(refusals.findings());
         all.addAll(ResourceChecks.logShares(inspector.groupsAtLogLimit()));
         run("disk", volumes::run, all);
+        run("disk", stores::run, all);
         run("certificates", () -> CertificateCheck.run(certificates(), clock.wallMillis()), all);
         all.add(
                 ResourceChecks.descriptors(

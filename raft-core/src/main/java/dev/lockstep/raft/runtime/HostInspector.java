@@ -236,6 +236,9 @@ public final class HostInspector {
         if (fault != null) {
             return "has a fault: " + fault;
         }
+        if (view.waitsForStore()) {
+            return "cannot serve reads: the disk of its store is full";
+        }
         if (roleView.leader() == null) {
             return ReadinessCheck.NO_LEADER;
         }

@@ -49,6 +49,16 @@ public interface CheckpointStateMachine extends DurableStateMachine {
      */
     void restoreCheckpoint(Path source) throws IOException;
 
+    /**
+     * Names the checkpoint directory, which is on the store's volume.
+     *
+     * @since 0.6
+     */
+    @Override
+    default StoreReport storeReport() {
+        return new StoreReport(checkpointDirectory(), null);
+    }
+
     /** Packs a checkpoint as a {@link FileSnapshot}. */
     @Override
     default SnapshotSource snapshot() {
@@ -72,11 +82,19 @@ public interface CheckpointStateMachine extends DurableStateMachine {
     /** Unpacks a {@link FileSnapshot}, and restores it as a checkpoint. */
     @Override
     default void restore(DataInputStream in) throws IOException {
-        Path scratch =
-                Files.createTempDirectory(
-                        Files.createDirectories(checkpointDirectory()), "packed-");
+        Path root = checkpointDirectory();
+        Path scratch;
         try {
-            FileSnapshot.restore(in, scratch);
+            scratch = Files.createTempDirectory(Files.createDirectories(root), "packed-");
+        } catch (IOException e) {
+            throw StoreFullException.ifFull(root, e);
+        }
+        try {
+            try {
+                FileSnapshot.restore(in, scratch);
+            } catch (IOException e) {
+                throw StoreFullException.ifFull(root, e);
+            }
             restoreCheckpoint(scratch);
         } finally {
             FileSnapshot.ofOwn(scratch).close();

@@ -27,10 +27,14 @@ import java.util.OptionalLong;
  *
  * <h2>Threads and failures</h2>
  *
- * <p>All methods except {@link #sync} are called by one thread at a time. An exception from {@link
- * #open}, {@link #commit}, {@link #sync}, {@link #clear} or {@link #restore} halts the replica,
- * because the store's contents are then unknown. The state machine is not called again until the
- * replica is reopened.
+ * <p>All methods except {@link #sync} and {@link #storeReport} are called by one thread at a time.
+ * An exception from {@link #open}, {@link #commit}, {@link #sync}, {@link #clear} or {@link
+ * #restore} halts the replica, because the store's contents are then unknown. Only {@link
+ * #storeReport} is called again before the replica is reopened.
+ *
+ * <p>A {@link StoreFullException} from one of these methods does not halt the replica. The call is
+ * repeated until it succeeds or the replica closes. A commit is repeated with the same notes, and
+ * no command runs in between. After a refused sync, other calls continue.
  *
  * <h2>Ownership</h2>
  *
@@ -98,7 +102,7 @@ public interface DurableStateMachine extends StateMachine {
      * <p>Because it can be slow, this method runs on another thread, concurrently with the other
      * methods. It need not cover commits made while it runs.
      *
-     * @throws IOException if the sync fails; it is never retried
+     * @throws IOException if the sync fails; it is retried only after a {@link StoreFullException}
      */
     void sync() throws IOException;
 
@@ -122,6 +126,27 @@ public interface DurableStateMachine extends StateMachine {
      */
     default OptionalLong stateBytes() {
         return OptionalLong.empty();
+    }
+
+    /**
+     * Returns an estimate of the heap that the changes since the last commit hold, including
+     * deletions. Lockstep ends a batch with the command that takes this to 4 MiB. It is called
+     * after each command, and must be fast. The default is 0.
+     *
+     * @since 0.6
+     */
+    default long pendingWriteBytes() {
+        return 0;
+    }
+
+    /**
+     * Describes the store for the host's health checks. Called on any thread after {@link #open},
+     * concurrently with the other methods, and must not wait for them. The default reports nothing.
+     *
+     * @since 0.6
+     */
+    default StoreReport storeReport() {
+        return StoreReport.NONE;
     }
 
     /**

@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The uncommitted changes to a database, and the apply thread's reads of its committed rows. */
 final class Batch implements RowSource {
+    /** A map entry, an optional and the headers of two arrays. */
+    private static final long CHANGE_OVERHEAD_BYTES = 96;
+
     private final Database database;
     private final RowSource stored;
     private final EmptyRanges emptyRanges = new EmptyRanges();
@@ -22,6 +25,7 @@ final class Batch implements RowSource {
 
     private final boolean hashesRows;
     private long hash;
+    private long pendingBytes;
 
     /** Null unless the database has passed its check. */
     private @Nullable CheckedTables checked;
@@ -91,6 +95,12 @@ final class Batch implements RowSource {
             hash += RowHash.of(key, value) - RowHash.of(key, old);
         }
         changes.put(key, Optional.ofNullable(value));
+        pendingBytes += CHANGE_OVERHEAD_BYTES + key.length + (value == null ? 0 : value.length);
+    }
+
+    /** Returns an upper estimate of the heap that the changes hold. */
+    long pendingBytes() {
+        return pendingBytes;
     }
 
     void commit(List<Note> notes) throws IOException {
@@ -100,6 +110,7 @@ final class Batch implements RowSource {
         }
         emptyRanges.shrink(changes.navigableKeySet());
         changes.clear();
+        pendingBytes = 0;
         lastKey = null;
     }
 }

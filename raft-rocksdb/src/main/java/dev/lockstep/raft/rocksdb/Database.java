@@ -2,9 +2,11 @@ package dev.lockstep.raft.rocksdb;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Note;
+import dev.lockstep.raft.spi.StoreFullException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -21,12 +23,15 @@ import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.MutableDBOptions;
 import org.rocksdb.ReadOptions;
+import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
+import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 
 /**
@@ -37,7 +42,8 @@ import org.rocksdb.WriteBatch;
  * notes under their 8-byte big-endian keys, and the state's hash under {@code hash}. It also has
  * each {@link TableRecord} under {@code table-record/NAME}, and under {@code recorded-hash} the
  * hash of the rows that those records cover. Lockstep 0.5 writes rows without either, which makes
- * the two hashes differ. Only the key of a note may have 8 bytes.
+ * the two hashes differ. {@link #sync} uses {@code flush-mark}. Only the key of a note may have 8
+ * bytes.
  */
 final class Database {
     private static final byte[] METADATA = "lockstep".getBytes(StandardCharsets.UTF_8);
@@ -47,6 +53,7 @@ final class Database {
     /** Not a number, so that Lockstep 0.5 refuses the store instead of continuing a wrong hash. */
     private static final byte[] NO_HASH = "none".getBytes(StandardCharsets.UTF_8);
 
+    private static final byte[] FLUSH_MARK = "flush-mark".getBytes(StandardCharsets.UTF_8);
     private static final String TABLE_RECORD = "table-record/";
     private static final int PAGE_BYTES = 256 << 10;
     private static final int ROW_OVERHEAD_BYTES = 32;
@@ -59,6 +66,9 @@ final class Database {
     private final RocksDB db;
     private final ColumnFamilyHandle rows;
     private final ColumnFamilyHandle metadata;
+    private final Writer writer;
+    private final Corruption corruption;
+    private volatile long seenBackgroundErrors;
     private boolean closed;
 
     Database(Path path, RocksSettings settings, boolean create) throws IOException {
@@ -81,12 +91,21 @@ final class Database {
             String advice =
                     String.valueOf(e.getMessage()).contains("LOCK:")
                             ? ". Close the state machine that uses it, or give each replica its own directory"
-                            : "";
-            throw new IOException(
-                    "cannot open the database in " + path + ": " + e.getMessage() + advice, e);
+                            : e.getStatus() != null
+                                            && e.getStatus().getCode() == Status.Code.Corruption
+                                    ? Corruption.UNOPENED_ADVICE
+                                    : "";
+            throw StoreFullException.ifFull(
+                    path,
+                    new IOException(
+                            "cannot open the database in " + path + ": " + e.getMessage() + advice,
+                            e));
         }
         rows = handles.get(0);
         metadata = handles.get(1);
+        writer = new Writer(db, options.writes);
+        corruption = new Corruption(path);
+        corruption.recheck();
         memory.add(this);
     }
 
@@ -193,7 +212,7 @@ final class Database {
                 putRecords(batch, records);
                 batch.put(metadata, RECORDED_HASH, hashBytes);
             }
-            db.write(options.writes, batch);
+            writer.write(batch);
             if (changes.containsValue(Optional.empty())) {
                 compactLastLevel();
             }
@@ -221,8 +240,67 @@ final class Database {
         }
     }
 
+    /**
+     * Makes all earlier writes durable. RocksDB's wait for an atomic flush can pair a column family
+     * with the other's write buffer, and then ends with a flush that was already running. So this
+     * method writes a mark, and flushes until it can read the mark from the files. A mark holds a
+     * sequence number that is at most its own.
+     */
     void sync() throws IOException {
-        flush(true);
+        long written = call(db::getLatestSequenceNumber);
+        while (flushedMark() < written) {
+            run(
+                    () -> {
+                        try (WriteBatch mark = new WriteBatch()) {
+                            mark.put(metadata, FLUSH_MARK, Payload.of(written + 1).toByteArray());
+                            writer.write(mark);
+                        }
+                    });
+            flush(true);
+        }
+    }
+
+    private long flushedMark() throws IOException {
+        return call(
+                () -> {
+                    try (ReadOptions files = new ReadOptions()) {
+                        byte[] mark =
+                                db.get(
+                                        metadata,
+                                        files.setReadTier(ReadTier.PERSISTED_TIER),
+                                        FLUSH_MARK);
+                        return mark == null ? 0 : Payload.wrap(mark).asLong();
+                    }
+                });
+    }
+
+    /**
+     * Returns the damage that a read or a compaction has met, or null. Does not wait for a close.
+     */
+    @Nullable String corruption() {
+        try {
+            if (!lock.isWriteLocked()) {
+                run(this::findBackgroundError);
+            }
+        } catch (IOException | IllegalStateException ignored) {
+            // The database is closed, or the error has been recorded if it is corruption.
+        }
+        return corruption.description();
+    }
+
+    private void findBackgroundError() throws RocksDBException {
+        long errors = writer.backgroundErrors();
+        if (errors != seenBackgroundErrors) {
+            seenBackgroundErrors = errors;
+            writer.checkWritable();
+        }
+    }
+
+    /** Records the error of a table file that a checkpoint shares with this database. */
+    void onVerificationFailed(Path file, RocksDBException error) {
+        if (Files.exists(path.resolve(file.getFileName()))) {
+            corruption.onError(error);
+        }
     }
 
     void startFlush() {
@@ -364,6 +442,21 @@ final class Database {
         return page;
     }
 
+    /** Closes without a flush, because the files will be deleted. */
+    void discard() {
+        try {
+            run(
+                    () ->
+                            db.setDBOptions(
+                                    MutableDBOptions.builder()
+                                            .setAvoidFlushDuringShutdown(true)
+                                            .build()));
+        } catch (IOException ignored) {
+            // It may flush after all.
+        }
+        close();
+    }
+
     /** Waits for running calls. RocksDB flushes if it can; otherwise the Raft log has the rest. */
     void close() {
         memory.remove(this);
@@ -373,6 +466,7 @@ final class Database {
                 closed = true;
                 snapshots.forEach(db::releaseSnapshot);
                 db.close();
+                writer.close();
                 options.close();
             }
         } finally {
@@ -412,7 +506,10 @@ final class Database {
             }
             return action.call();
         } catch (RocksDBException e) {
-            throw new IOException("the database in " + path + " failed: " + e.getMessage(), e);
+            corruption.onError(e);
+            throw Writer.isFull(e)
+                    ? new StoreFullException("the database in " + path + ": " + e.getMessage(), e)
+                    : new IOException("the database in " + path + " failed: " + e.getMessage(), e);
         } finally {
             lock.readLock().unlock();
         }

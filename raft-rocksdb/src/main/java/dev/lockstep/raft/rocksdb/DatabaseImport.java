@@ -3,6 +3,7 @@ package dev.lockstep.raft.rocksdb;
 import dev.lockstep.raft.spi.Directories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +29,14 @@ final class DatabaseImport {
         }
         Path target = files.next();
         try (Checkpoint checkpoint = Checkpoint.create(source)) {
-            checkpoint.createCheckpoint(target.toString());
+            // RocksDB creates the checkpoint's directory itself, and open to all users.
+            Path copy = StoreDirectory.create(target).resolve("import");
+            checkpoint.createCheckpoint(copy.toString());
+            for (Path file : Directories.list(copy)) {
+                Files.move(file, target.resolve(file.getFileName()));
+            }
+            Files.delete(copy);
+            Directories.sync(target);
             addHash(target);
         } catch (RocksDBException | IOException | UncheckedIOException e) {
             StoreDirectory.delete(target);

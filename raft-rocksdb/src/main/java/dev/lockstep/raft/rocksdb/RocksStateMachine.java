@@ -16,6 +16,7 @@ import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.spi.StoreMetrics;
+import dev.lockstep.raft.spi.StoreReport;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -230,6 +231,16 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
     }
 
     @Override
+    public long pendingWriteBytes() {
+        return store.batch().pendingBytes();
+    }
+
+    @Override
+    public StoreReport storeReport() {
+        return store.report();
+    }
+
+    @Override
     public final List<Note> open() throws IOException {
         return store.open();
     }
@@ -306,7 +317,7 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
 
     @Override
     public final void verifyCheckpointFile(Path file) throws IOException {
-        StoreDirectory.verify(file);
+        store.verify(file);
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.lockstep.raft.rocksdb;
 
 import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.PreparedQuery;
+import dev.lockstep.raft.spi.StoreReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -9,8 +10,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.RocksDBException;
 
 /**
  * The life cycle of a replica's databases. A restore stages a new database, and the next commit
@@ -24,10 +27,13 @@ final class Store {
     private final Map<Database, Integer> users = new HashMap<>();
 
     private @Nullable StoreDirectory directory;
-    private @Nullable Database active;
+    private volatile @Nullable Database active;
 
     /** Belongs to the staged database if there is one, and else to the active one. */
     private volatile @Nullable Batch batch;
+
+    /** Completes when the files of all replaced databases are deleted. */
+    private CompletableFuture<Void> deletions = CompletableFuture.completedFuture(null);
 
     private boolean closed;
 
@@ -44,20 +50,23 @@ final class Store {
         closeDatabases();
         StoreDirectory files = new StoreDirectory(path);
         Path existing = files.active();
-        Database database =
-                new Database(
-                        existing == null ? files.first() : existing, settings, existing == null);
+        Path current = existing == null ? StoreDirectory.create(files.first()) : existing;
+        Database database = new Database(current, settings, existing == null);
         users.put(database, 1);
         try {
             // RocksDB's lock now excludes other owners. The last switch may not be durable yet.
             files.activate(database.path());
-            files.databasesOtherThan(database.path()).forEach(StoreDirectory::delete);
+            files.discarded().forEach(this::deleteLater);
+            files.databasesOtherThan(database.path()).forEach(this::discard);
             directory = files;
             active = database;
             batch = new Batch(database, settings.hashesRows());
             return database.notes();
         } catch (IOException | RuntimeException e) {
             closeDatabases();
+            if (database.corruption() != null) {
+                throw new IOException(e.getMessage() + Corruption.UNOPENED_ADVICE, e);
+            }
             throw e;
         }
     }
@@ -101,7 +110,9 @@ final class Store {
         Path target = Objects.requireNonNull(directory).next();
         Database staged = null;
         try {
-            if (checkpoint != null) {
+            if (checkpoint == null) {
+                StoreDirectory.create(target);
+            } else {
                 StoreDirectory.copy(checkpoint, target);
             }
             staged = new Database(target, settings, checkpoint == null);
@@ -112,9 +123,9 @@ final class Store {
             batch = restored;
         } catch (IOException | RuntimeException e) {
             if (staged != null) {
-                staged.close();
+                staged.discard();
             }
-            StoreDirectory.delete(target);
+            discard(target);
             throw e;
         }
         if (!previous.equals(active)) {
@@ -177,16 +188,54 @@ final class Store {
 
     private synchronized void release(Database database) {
         if (users.remove(database, 1)) {
-            database.close();
-            StoreDirectory.delete(database.path());
+            database.discard();
+            discard(database.path());
         } else {
             users.computeIfPresent(database, (unused, count) -> count - 1);
+        }
+    }
+
+    private void discard(Path database) {
+        deleteLater(StoreDirectory.discard(database));
+    }
+
+    /** Deleting gigabytes can take seconds, for which the apply thread must not wait. */
+    private void deleteLater(Path files) {
+        deletions =
+                deletions.thenRunAsync(
+                        () -> StoreDirectory.delete(files),
+                        task -> {
+                            Thread thread = new Thread(task, "lockstep-store-deletion");
+                            thread.setDaemon(true);
+                            thread.start();
+                        });
+    }
+
+    /** Does not wait for a restore or a commit. */
+    StoreReport report() {
+        Database database = active;
+        return database == null
+                ? StoreReport.NONE
+                : new StoreReport(database.path(), database.corruption());
+    }
+
+    /** Verifies a file of a checkpoint. */
+    void verify(Path file) throws IOException {
+        try {
+            StoreDirectory.verify(file);
+        } catch (IOException e) {
+            Database database = active;
+            if (database != null && e.getCause() instanceof RocksDBException cause) {
+                database.onVerificationFailed(file, cause);
+            }
+            throw e;
         }
     }
 
     synchronized void close() {
         closed = true;
         closeDatabases();
+        deletions.join();
     }
 
     private void closeDatabases() {

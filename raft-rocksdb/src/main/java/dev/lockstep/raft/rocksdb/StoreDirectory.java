@@ -2,6 +2,8 @@ package dev.lockstep.raft.rocksdb;
 
 import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.FileSnapshot;
+import dev.lockstep.raft.spi.PrivateFiles;
+import dev.lockstep.raft.spi.StoreFullException;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -10,6 +12,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Options;
@@ -19,10 +23,11 @@ import org.rocksdb.SstFileReader;
 /**
  * The files of a store. Each restore creates a database {@code db-N}, and the file {@code ACTIVE}
  * names the one that counts. Replacing that file is the atomic switch; any other database is a
- * leftover.
+ * leftover, and is renamed to {@code discarded-*} for its deletion. New directories are private.
  */
 final class StoreDirectory {
     private static final String PREFIX = "db-";
+    private static final String DISCARDED = "discarded-";
     private static final Pattern DATABASE = Pattern.compile(PREFIX + "[0-9]{1,18}");
 
     private final Path root;
@@ -30,7 +35,7 @@ final class StoreDirectory {
     private long lastNumber;
 
     StoreDirectory(Path directory) throws IOException {
-        createDurably(directory.toAbsolutePath());
+        createDurably(directory.toAbsolutePath(), true);
         root = directory.toRealPath(); // within a process, RocksDB locks by name
         pointer = root.resolve("ACTIVE");
         if (Files.exists(root.resolve("CURRENT"))) {
@@ -40,12 +45,28 @@ final class StoreDirectory {
         }
     }
 
-    private static void createDurably(Path directory) throws IOException {
+    private static void createDurably(Path directory, boolean isPrivate) throws IOException {
         Path parent = directory.getParent();
         if (parent != null && !Files.isDirectory(directory)) {
-            createDurably(parent);
-            Files.createDirectories(directory);
+            createDurably(parent, false);
+            try {
+                Path unused =
+                        isPrivate
+                                ? PrivateFiles.createDirectory(directory)
+                                : Files.createDirectories(directory);
+            } catch (IOException e) {
+                throw StoreFullException.ifFull(parent, e);
+            }
             Directories.sync(parent);
+        }
+    }
+
+    /** Creates the directory of a database, unless it exists, and returns it. */
+    static Path create(Path database) throws IOException {
+        try {
+            return PrivateFiles.createDirectory(database);
+        } catch (IOException e) {
+            throw StoreFullException.ifFull(Objects.requireNonNull(database.getParent()), e);
         }
     }
 
@@ -83,7 +104,11 @@ final class StoreDirectory {
 
     void activate(Path database) throws IOException {
         Path temporary = root.resolve("ACTIVE.tmp");
-        Files.writeString(temporary, database.getFileName() + "\n");
+        try {
+            Files.writeString(temporary, database.getFileName() + "\n");
+        } catch (IOException e) {
+            throw StoreFullException.ifFull(root, e);
+        }
         force(temporary);
         Directories.sync(root);
         Files.move(temporary, pointer, StandardCopyOption.ATOMIC_MOVE);
@@ -99,13 +124,17 @@ final class StoreDirectory {
 
     /** Creates a database from a checkpoint, sharing the files that RocksDB never changes. */
     static void copy(Path checkpoint, Path target) throws IOException {
-        Files.createDirectory(target);
+        create(target);
         for (Path file : Directories.list(checkpoint)) {
             String name = file.getFileName().toString();
             Path copy = target.resolve(name);
             boolean immutable = name.endsWith(".sst") || name.endsWith(".blob");
             if (!immutable || !link(copy, file)) {
-                Files.copy(file, copy);
+                try {
+                    Files.copy(file, copy);
+                } catch (IOException e) {
+                    throw StoreFullException.ifFull(target, e);
+                }
             }
             force(copy);
         }
@@ -143,6 +172,23 @@ final class StoreDirectory {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
             channel.force(true);
         }
+    }
+
+    /** Frees a closed database's name, and returns the directory to delete. */
+    static Path discard(Path database) {
+        try {
+            return Files.move(database, database.resolveSibling(DISCARDED + UUID.randomUUID()));
+        } catch (IOException e) {
+            delete(database); // a rename may need space
+            return database.resolveSibling(DISCARDED);
+        }
+    }
+
+    /** Returns the directories whose deletion may not have finished. */
+    List<Path> discarded() throws IOException {
+        return Directories.list(root).stream()
+                .filter(path -> path.getFileName().toString().startsWith(DISCARDED))
+                .toList();
     }
 
     static void delete(Path database) {

@@ -7,17 +7,26 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.Note;
+import dev.lockstep.raft.spi.StoreFullException;
 import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.SplittableRandom;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.RocksDB;
 
+@Timeout(30)
 class RocksStoreTest {
     @TempDir Path root;
 
@@ -52,6 +61,163 @@ class RocksStoreTest {
             machine.store("synced", 1);
             machine.sync();
             assertThat(notesAfterCrash(root.resolve("a"))).containsExactly(1L);
+        }
+    }
+
+    /** Commits without rows make the two column families number their write buffers differently. */
+    @Test
+    void syncDuringAFlushCoversACommitWithoutRows() throws Exception {
+        Path store = root.resolve("a");
+        RocksMemory memory = RocksMemory.ofBytes(64 << 20);
+        try (var machine = new ScriptedMachine(store, memory)) {
+            machine.open();
+            for (long note = 1; note <= 3; note++) {
+                machine.commit(List.of(new Note(1, Payload.of(note))));
+                machine.sync();
+            }
+            for (long round = 1; round <= 3; round++) {
+                // A full write buffer starts a flush, which the next commit and sync overtake.
+                for (int i = 0; i < 17; i++) {
+                    byte[] value = new byte[1 << 20];
+                    new SplittableRandom(i).nextBytes(value);
+                    Payload key = Payload.of(i);
+                    machine.run(tx -> tx.put(key, Payload.wrap(value)));
+                }
+                machine.commit(List.of());
+                machine.commit(List.of(new Note(10 + round, Payload.of("x"))));
+                machine.sync();
+
+                assertThat(notesAfterCrash(store)).contains(10 + round);
+            }
+        }
+    }
+
+    @Test
+    void syncOfAnUnchangedStoreWritesNoFile() throws Exception {
+        try (var machine = opened(root)) {
+            machine.store("row", 1);
+            machine.sync();
+            List<Path> tables = tableFiles(root.resolve("db-0"));
+            machine.sync();
+            machine.open();
+            machine.sync();
+
+            assertThat(tableFiles(root.resolve("db-0"))).isEqualTo(tables);
+        }
+    }
+
+    @Test
+    void pendingWritesCountDeletionsAndEndWithTheCommit() throws Exception {
+        try (var machine = opened(root)) {
+            machine.run(tx -> tx.put(Payload.of("key"), Payload.wrap(new byte[1000])));
+            assertThat(machine.pendingWriteBytes()).isBetween(1003L, 1200L);
+            machine.commit(List.of());
+            assertThat(machine.pendingWriteBytes()).isZero();
+            machine.run(tx -> tx.delete(Payload.of("key")));
+            assertThat(machine.pendingWriteBytes()).isBetween(50L, 200L);
+        }
+    }
+
+    @Test
+    void corruptionIsReportedUntilTheFileIsIntactOrReplaced() throws Exception {
+        try (var machine = opened(root)) {
+            machine.store("row", 1);
+            machine.sync();
+            assertThat(machine.storeReport().corruption()).isNull();
+            Path rows = fileOfRows(root.resolve("db-0"));
+            flipByte(rows);
+            machine.open();
+            assertThatThrownBy(machine::contents).hasMessageContaining("checksum mismatch");
+            assertThat(machine.storeReport().corruption()).contains("checksum mismatch");
+            machine.open();
+            assertThat(machine.storeReport().corruption()).as("after a restart").isNotNull();
+
+            flipByte(rows);
+            machine.open();
+            assertThat(machine.storeReport().corruption()).as("intact again").isNull();
+
+            flipByte(rows);
+            assertThatThrownBy(machine::contents).hasMessageContaining("checksum mismatch");
+            machine.clear();
+            assertThat(machine.storeReport().corruption()).as("replaced").isNull();
+        }
+        assertThat(Directories.list(root))
+                .containsExactly(root.resolve("ACTIVE"), root.resolve("db-1"));
+    }
+
+    @Test
+    void corruptionThatACompactionMeetsIsReported() throws Exception {
+        try (var machine = opened(root)) {
+            for (int files = 1; files <= 4; files++) {
+                if (files == 4) { // the next file starts a compaction
+                    flipByte(fileOfRows(root.resolve("db-0")));
+                }
+                machine.store("a" + files, 1);
+                machine.store("z" + files, 1);
+                try {
+                    machine.sync();
+                } catch (IOException compactionWasFirst) {
+                    assertThat(files).isEqualTo(4);
+                }
+            }
+            while (machine.storeReport().corruption() == null) {
+                assertThat(Thread.interrupted()).as("timed out").isFalse();
+                Thread.onSpinWait();
+            }
+            assertThatThrownBy(() -> machine.commit(List.of()))
+                    .hasMessageContaining("checksum mismatch")
+                    .isNotInstanceOf(StoreFullException.class);
+        }
+    }
+
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "no POSIX permissions")
+    void newDirectoriesArePrivateAndExistingOnesAreUnchanged() throws Exception {
+        Path existing = Files.createDirectory(root.resolve("existing"));
+        Files.setPosixFilePermissions(existing, PosixFilePermissions.fromString("rwxr-xr-x"));
+        try (RocksDB plain = RocksDB.open(root.resolve("plain").toString())) {
+            RocksStateMachine.importDatabase(plain, existing);
+        }
+        assertThat(mode(existing)).isEqualTo("rwxr-xr-x");
+        assertThat(mode(existing.resolve("db-1"))).isEqualTo("rwx------");
+        try (var machine = opened(root.resolve("new"))) {
+            assertThat(mode(root.resolve("new"))).isEqualTo("rwx------");
+            assertThat(mode(machine.storeReport().directory())).isEqualTo("rwx------");
+            machine.checkpoint(root.resolve("checkpoint"));
+            machine.restoreCheckpoint(root.resolve("checkpoint"));
+            machine.commit(List.of());
+            assertThat(mode(root.resolve("new/db-1"))).isEqualTo("rwx------");
+            machine.clear();
+            assertThat(mode(root.resolve("new/db-2"))).isEqualTo("rwx------");
+        }
+    }
+
+    private static String mode(Path path) throws IOException {
+        return PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
+    }
+
+    private static List<Path> tableFiles(Path database) throws IOException {
+        return Directories.list(database).stream()
+                .filter(file -> file.toString().endsWith(".sst"))
+                .toList();
+    }
+
+    /** A table file names its column family. */
+    private static Path fileOfRows(Path database) throws IOException {
+        for (Path file : tableFiles(database)) {
+            if (!Files.readString(file, StandardCharsets.ISO_8859_1).contains("lockstep")) {
+                return file;
+            }
+        }
+        throw new AssertionError("no rows in " + database);
+    }
+
+    private static void flipByte(Path file) throws IOException {
+        try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
+            bytes.seek(5);
+            int old = bytes.read();
+            bytes.seek(5);
+            bytes.write(old ^ 1);
         }
     }
 

@@ -99,6 +99,7 @@ final class CoverageGoals {
                     "own state: answers of sessions found by a restart",
                     "own state: found by a restart",
                     "own state: newest commits lost in a crash",
+                    "own state: no space to commit",
                     "own state: restored from another replica's snapshot",
                     "power lost with unsynced writes",
                     "pre-candidate gave up",

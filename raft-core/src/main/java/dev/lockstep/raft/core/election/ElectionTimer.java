@@ -30,7 +30,7 @@ public final class ElectionTimer {
     public void restart() {
         long timeout = env.electionTimeoutNanos();
         // A replica with a full disk can lead, but would refuse all proposals.
-        int priority = disk.isFull() ? 0 : env.options().electionPriority();
+        int priority = disk.refusesProposals() ? 0 : env.options().electionPriority();
         long last = timeout * (HIGHEST_PRIORITY - priority);
         expireIn(timeout + env.random().nextLong(timeout) + last / HIGHEST_PRIORITY);
     }

@@ -179,6 +179,9 @@ public sealed interface Event {
     /** The host's free-space status for the log changed. Initially there is enough. */
     record SpaceChanged(LogRoom space) implements Event {}
 
+    /** A durable state machine's store has run out of space, or has space again. */
+    record StoreFull(boolean isFull) implements Event {}
+
     /**
      * Storage refused a persist, and all emitted since, because the disk is full. Earlier persists
      * remain durable.

@@ -20,6 +20,7 @@ public final class DurabilityTracker {
 
     private LogRoom space = LogRoom.ENOUGH;
     private boolean withholdsEntries;
+    private boolean isStoreFull;
 
     /** How much more of the host's log this replica may take. */
     private long allowanceBytes = Long.MAX_VALUE;
@@ -54,6 +55,18 @@ public final class DurabilityTracker {
     /** Returns whether the disk is too full for entries. Terms and votes can still be persisted. */
     public boolean isFull() {
         return space == LogRoom.DISK_FULL;
+    }
+
+    /**
+     * Returns whether the log's disk or the state machine's is full. With a full store, a follower
+     * still takes entries, so that the group keeps its quorum.
+     */
+    public boolean refusesProposals() {
+        return isFull() || isStoreFull;
+    }
+
+    public void storeFull(boolean now) {
+        isStoreFull = now;
     }
 
     /**

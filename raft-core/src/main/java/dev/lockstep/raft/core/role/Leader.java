@@ -520,7 +520,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         if (!appendsProposals()) {
             return Refusal.NO_LEADER; // it is retried at the successor, or here if that fails
         }
-        if (state.disk.isFull()) {
+        if (state.disk.refusesProposals()) {
             return Refusal.DISK_FULL;
         }
         long allowanceBytes = isUrgent ? Allowance.bytes(state.env.options()) : 0;
@@ -574,7 +574,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
 
     private boolean canCompare() {
         return state.env.options().compareStateEvery() > 0
-                && !state.disk.isFull()
+                && !state.disk.refusesProposals()
                 && !state.disk.isAtLimit();
     }
 

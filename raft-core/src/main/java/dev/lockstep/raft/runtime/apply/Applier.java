@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.StateHash;
@@ -30,6 +31,7 @@ import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.spi.StoreFullException;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -91,6 +93,12 @@ public final class Applier {
     private @Nullable StateHashing hashing;
 
     private boolean comparesOnOpen = true;
+
+    /** Null unless the state machine is durable. */
+    private @Nullable StoreCondition store;
+
+    /** Whether the running batch has paused because the store is full. */
+    private boolean waitsForSpace;
 
     /** The commands that have reached the state machine since the clock was last read. */
     private int untimedCommands;
@@ -174,6 +182,16 @@ public final class Applier {
         return Objects.requireNonNull(sessionMemory);
     }
 
+    /** Sets the tracker of a durable state machine's store. Called before the first entry. */
+    public void watchStore(StoreCondition condition) {
+        store = condition;
+        Objects.requireNonNull(durable).setCondition(condition);
+    }
+
+    @Nullable StoreCondition store() {
+        return store;
+    }
+
     /** Sets what runs the state machine's hasher. Called before the first entry. */
     public void hashWith(StateHashing hashing) {
         this.hashing = hashing;
@@ -210,7 +228,7 @@ public final class Applier {
         /** The position in {@link #entries} of the entry being applied, or of the next one. */
         int current;
 
-        /** Whether the last step ended in a pause of the {@link ResultPacer}. */
+        /** Whether the last step ended in a pause: of the {@link ResultPacer}, or for space. */
         boolean paused;
 
         /** Encodes the result of the current entry, if that was applied lazily. */
@@ -231,6 +249,7 @@ public final class Applier {
             long startNanos = clock.nanoTime();
             try {
                 applyEntries(this, startNanos);
+                paused |= waitsForSpace;
             } catch (Throwable e) {
                 stopAfterInternalError(e);
             }
@@ -258,8 +277,13 @@ public final class Applier {
     private void applyEntries(Batch batch, long startNanos) {
         List<Entry> entries = batch.entries;
         int from = batch.current;
-        long first = entries.get(from).index();
-        if (stopped) {
+        long first = entries.get(0).index() + from;
+        boolean resumes = waitsForSpace;
+        waitsForSpace = false;
+        if (resumes && from > 0 && !stopped) {
+            long unusedNanos = commit(entries.get(from - 1), startNanos);
+        }
+        if (stopped || waitsForSpace) {
             return;
         }
         if (nextIndex != 0 && first != nextIndex) {
@@ -276,10 +300,10 @@ public final class Applier {
                     proposal != null
                             && load.resultSize().bytes() > 0
                             && pacer.shouldPause(proposal.completion.receiver());
-            if (held != null && i > from && (pauses || held.isFull())) {
+            if (held != null && i > from && (pauses || held.isFull() || isBatchFull())) {
                 timedNanos = commit(entries.get(i - 1), timedNanos);
             }
-            if (stopped) {
+            if (stopped || waitsForSpace) {
                 return;
             }
             if (pauses) {
@@ -292,6 +316,9 @@ public final class Applier {
                 Proposal.releaseBytes(batch.waiting, i, runEnd + 1);
             }
             Payload result = runEntry(entry, batch);
+            if (waitsForSpace) {
+                return;
+            }
             if (batch.encoder != null) {
                 result = proposal == null ? null : encode(entry, proposal, batch.encoder);
                 batch.encoder = null;
@@ -312,8 +339,40 @@ public final class Applier {
         if (!stopped) {
             timedNanos = commit(last, timedNanos);
         }
-        if (!stopped) {
+        if (!stopped && !waitsForSpace) {
             report(last, timedNanos);
+        }
+    }
+
+    private boolean isBatchFull() {
+        return durable != null && durable.isBatchFull();
+    }
+
+    /** Pauses the batch and returns true, if the failed call can be repeated later. */
+    private boolean waitIfFull(Throwable failure, long attemptNanos) {
+        if (store != null && failure instanceof StoreFullException full) {
+            store.waitForSpace(full, attemptNanos);
+            waitsForSpace = true;
+        }
+        return waitsForSpace;
+    }
+
+    /** Returns the given fault, unless corruption of the store explains its cause. Thread-safe. */
+    Fault explain(Fault fault, Throwable cause) {
+        return durable == null ? fault : durable.explain(group, fault, cause);
+    }
+
+    /** Returns the failure of a read whose query has thrown. Thread-safe. */
+    NotDone queryFailed(Throwable cause) {
+        return store != null && store.corruptionBehind(cause) != null
+                ? ApplyFaults.queryMetCorruption(group, cause)
+                : ApplyFaults.queryFailed(group, cause);
+    }
+
+    /** Looks for corruption after a read of the store has failed. Thread-safe. */
+    void readFailed() {
+        if (durable != null) {
+            durable.refreshCondition();
         }
     }
 
@@ -344,10 +403,13 @@ public final class Applier {
                 }
             }
         } catch (Throwable e) {
+            if (durable != null && durable.isObsolete() && waitIfFull(e, 0)) {
+                return null; // the entry has not run
+            }
             stopped = true;
             JvmErrors.rethrowOutOfMemory(e);
             log.error(LOG, "{}: the state machine threw at {}", group, entry.position(), e);
-            listener.failed(ApplyFaults.machineThrew(group, entry.position(), e));
+            listener.failed(explain(ApplyFaults.machineThrew(group, entry.position(), e), e));
             return null;
         }
         if (durable == null) {
@@ -462,11 +524,17 @@ public final class Applier {
         try {
             durable.commit(position);
         } catch (Throwable e) {
+            if (waitIfFull(e, clock.nanoTime() - startNanos)) {
+                return startNanos;
+            }
             stopped = true;
             JvmErrors.rethrowOutOfMemory(e);
             log.error(LOG, "{}: the state machine failed to commit up to {}", group, position, e);
-            listener.failed(ApplyFaults.notCommitted(group, position, e));
+            listener.failed(explain(ApplyFaults.notCommitted(group, position, e), e));
             return startNanos;
+        }
+        if (store != null) {
+            store.written();
         }
         collector.flushTo(events);
         held.committed();
@@ -484,6 +552,9 @@ public final class Applier {
         ScheduleReader reader = schedule;
         if (reader != null) {
             reader.applied(machine, last.term(), nowNanos);
+            if (reader.hasFailed()) {
+                readFailed();
+            }
         }
     }
 
@@ -571,6 +642,9 @@ public final class Applier {
                 () -> {
                     if (reader != null && isRunning()) {
                         reader.refresh(machine);
+                        if (reader.hasFailed()) {
+                            readFailed();
+                        }
                     }
                 });
     }
@@ -587,6 +661,7 @@ public final class Applier {
                         next = machine.nextScheduledPayload();
                     } catch (Throwable e) { // as with a query, no state has changed
                         JvmErrors.rethrowOutOfMemory(e);
+                        readFailed();
                         next = null;
                     }
                     then.accept(next, appliedIndex);

@@ -4,7 +4,10 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.RecentError;
 import dev.lockstep.raft.runtime.loop.Throwables;
+import dev.lockstep.raft.spi.StoreFullException;
+import org.jspecify.annotations.Nullable;
 
 /** Builds the faults that stop a replica from applying entries, and the failure of a query. */
 public final class ApplyFaults {
@@ -61,12 +64,49 @@ public final class ApplyFaults {
         return failure;
     }
 
+    /** Has a reason for which a remote client asks another replica. */
+    static NotDone queryMetCorruption(GroupId group, Throwable cause) {
+        NotDone failure =
+                new NotDone(
+                        NotDone.Reason.BEHIND,
+                        "the store of group "
+                                + group
+                                + " is corrupt on this replica; read from another one: "
+                                + Throwables.text(cause));
+        failure.initCause(cause);
+        return failure;
+    }
+
+    static Fault storeCorrupt(GroupId group, String corruption, Throwable cause) {
+        return new Fault(
+                Fault.Code.STATE_MACHINE_FAILED,
+                "the store of group "
+                        + group
+                        + " is corrupt: "
+                        + corruption
+                        + ". This replica has stopped after "
+                        + Throwables.text(cause)
+                        + ". "
+                        + RecentError.remedyFor("STORE_CORRUPT"));
+    }
+
+    public static Fault storeFull(GroupId group, StoreFullException cause) {
+        return new Fault(
+                Fault.Code.DISK_FULL,
+                "the store of group "
+                        + group
+                        + " has no space: "
+                        + cause.getMessage()
+                        + ". Acknowledged writes are safe in the log. Free space on that disk or"
+                        + " enlarge it, and this replica resumes by itself.");
+    }
+
     static Fault notCommitted(GroupId group, LogPosition last, Throwable cause) {
         return storeFailed(group, "commit entries up to " + last + " to its store", cause);
     }
 
-    public static Fault notSynced(GroupId group, LogPosition last, Throwable cause) {
-        return storeFailed(group, "sync its store up to " + last, cause);
+    public static Fault notSynced(GroupId group, @Nullable LogPosition last, Throwable cause) {
+        return storeFailed(group, "sync its store" + (last == null ? "" : " up to " + last), cause);
     }
 
     private static Fault storeFailed(GroupId group, String toDo, Throwable cause) {

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.runtime.logging.Loggers;
@@ -16,6 +17,7 @@ import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -41,6 +43,7 @@ final class ConcurrentQueries {
     private final Executor applyQueue;
     private final Clock clock;
     private final Consumer<PendingRead<?>> prepareAgain;
+    private final Function<Throwable, NotDone> failureOf;
     private final CostEstimate cost = new CostEstimate();
     private final ArrayDeque<PendingRead<?>> waiting = new ArrayDeque<>();
     private final ResultSize resultSize;
@@ -55,7 +58,9 @@ final class ConcurrentQueries {
             Executor applyQueue,
             Clock clock,
             ResultSize resultSize,
-            Consumer<PendingRead<?>> prepareAgain) {
+            Consumer<PendingRead<?>> prepareAgain,
+            Function<Throwable, NotDone> failureOf) {
+        this.failureOf = failureOf;
         this.group = group;
         this.threads = threads;
         this.applyQueue = applyQueue;
@@ -160,7 +165,7 @@ final class ConcurrentQueries {
         try {
             return Objects.requireNonNullElse(query.run(), Payload.EMPTY).compact();
         } catch (Throwable e) {
-            read.fail(ApplyFaults.queryFailed(group, e));
+            read.fail(failureOf.apply(e));
             return null;
         } finally {
             account.release(expectedBytes);

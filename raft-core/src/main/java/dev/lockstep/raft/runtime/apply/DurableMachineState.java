@@ -11,6 +11,8 @@ import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.Note;
+import dev.lockstep.raft.spi.StoreFullException;
+import dev.lockstep.raft.spi.StoreReport;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +33,9 @@ public final class DurableMachineState {
 
     /** The heap that a recovered result needs beyond its bytes. */
     private static final int RESULT_OVERHEAD_BYTES = 112;
+
+    /** A batch ends with the command that takes its uncommitted changes to this size. */
+    private static final long MAX_PENDING_BYTES = 4 << 20;
 
     private final DurableStateMachine machine;
     private final long groupKey;
@@ -61,6 +66,14 @@ public final class DurableMachineState {
 
     /** The heap that a restart would need for the results since {@link #takeSnapshotDue}. */
     private long resultBytes;
+
+    /** Null until a replica uses this state. */
+    private @Nullable StoreCondition condition;
+
+    /** The commit for which the store had no space. */
+    private @Nullable Commit refused;
+
+    private record Commit(LogPosition position, List<Note> notes) {}
 
     DurableMachineState(
             DurableStateMachine machine,
@@ -93,6 +106,16 @@ public final class DurableMachineState {
         return Objects.requireNonNull(strategy);
     }
 
+    void setCondition(StoreCondition tracker) {
+        condition = tracker;
+    }
+
+    /** Returns the given fault, unless corruption of the store explains its cause. */
+    Fault explain(GroupId group, Fault fault, Throwable cause) {
+        String corruption = condition == null ? null : condition.corruptionBehind(cause);
+        return corruption == null ? fault : ApplyFaults.storeCorrupt(group, corruption, cause);
+    }
+
     /** Has the state cleared before its next use, even if the store has no notes. */
     public void markObsolete() {
         obsolete = true;
@@ -111,6 +134,7 @@ public final class DurableMachineState {
             machine.clear();
             machine.sync();
             obsolete = false;
+            refreshCondition();
         }
     }
 
@@ -126,10 +150,19 @@ public final class DurableMachineState {
         try {
             calls.run(machine::checkData);
             checked = true;
+            refreshCondition();
             return null;
         } catch (Throwable e) {
             JvmErrors.rethrowOutOfMemory(e);
-            return ApplyFaults.dataUnreadable(group, isRestored, e);
+            Fault fault = ApplyFaults.dataUnreadable(group, isRestored, e);
+            return isRestored ? fault : explain(group, fault, e);
+        }
+    }
+
+    /** Looks for corruption that has been found, or has gone with the data. */
+    void refreshCondition() {
+        if (condition != null) {
+            StoreReport unused = condition.report();
         }
     }
 
@@ -182,8 +215,18 @@ public final class DurableMachineState {
         return due;
     }
 
+    /** Returns whether the batch must be committed before its next command. */
+    boolean isBatchFull() {
+        try {
+            return machine.pendingWriteBytes() >= MAX_PENDING_BYTES;
+        } catch (RuntimeException e) {
+            return true; // the commit shows whether the store has failed
+        }
+    }
+
     /** Commits a batch, unless the store already includes it. */
     void commit(LogPosition last) throws IOException {
+        boolean unusedRepeated = repeatRefusedCommit();
         if (holds(last.index())) {
             return;
         }
@@ -208,7 +251,26 @@ public final class DurableMachineState {
     private void commit(LogPosition position, List<Note> notes) throws IOException {
         PositionNote positionNote = new PositionNote(groupKey, incarnation, position, resultsFrom);
         notes.add(new Note(POSITION_KEY, positionNote.encode()));
-        machine.commit(notes);
+        write(position, notes);
+    }
+
+    /** Repeats the commit that a full disk has refused, and returns false if there is none. */
+    boolean repeatRefusedCommit() throws IOException {
+        Commit again = refused;
+        if (again != null) {
+            refused = null;
+            write(again.position(), again.notes());
+        }
+        return again != null;
+    }
+
+    private void write(LogPosition position, List<Note> notes) throws IOException {
+        try {
+            machine.commit(notes);
+        } catch (StoreFullException e) {
+            refused = new Commit(position, notes);
+            throw e;
+        }
         reached = position;
     }
 

@@ -164,7 +164,7 @@ final class QueryRunner {
             if (read.isDone()) {
                 JvmErrors.rethrow(e); // the result may have been lost on its way to the future
             }
-            read.fail(ApplyFaults.queryFailed(group, e));
+            read.fail(applier.queryFailed(e));
         }
     }
 
@@ -181,7 +181,8 @@ final class QueryRunner {
                             applyQueue,
                             clock,
                             resultSize,
-                            waiting -> queryNow(waiting, null));
+                            waiting -> queryNow(waiting, null),
+                            applier::queryFailed);
         }
         if (check == null || check.confirmOrRetry(read)) {
             concurrent.submit(read, applier.appliedIndex(), prepared);

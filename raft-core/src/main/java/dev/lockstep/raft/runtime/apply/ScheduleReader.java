@@ -86,6 +86,10 @@ public final class ScheduleReader {
         report(Long.MAX_VALUE, true);
     }
 
+    boolean hasFailed() {
+        return failure != null;
+    }
+
     private void read(StateMachine machine, long startNanos) {
         try {
             next = machine.nextScheduledPayload();

@@ -12,6 +12,7 @@ import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.spi.SnapshotReader;
 import dev.lockstep.raft.spi.SnapshotSection;
+import dev.lockstep.raft.spi.StoreFullException;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,6 +27,7 @@ final class SnapshotRestorer {
     private final @Nullable DurableMachineState durable;
     private final AppliedState state;
     private final LongCalls calls;
+    private @Nullable StoreFullException refusal;
 
     SnapshotRestorer(
             GroupId group,
@@ -40,8 +42,21 @@ final class SnapshotRestorer {
         this.calls = calls;
     }
 
-    /** Returns null on success, or the fault that has left the state unknown. */
+    /** Returns why the restore must be repeated once the store has space, or null. */
+    @Nullable StoreFullException refusal() {
+        return refusal;
+    }
+
+    /** Returns the fault that has left the state unknown, or null on success or refusal. */
     @Nullable Fault restore(SnapshotMeta meta) {
+        try {
+            if (durable != null && durable.repeatRefusedCommit()) {
+                return null;
+            }
+        } catch (Throwable e) {
+            JvmErrors.rethrowOutOfMemory(e);
+            return notRestored(meta.position().toString(), e);
+        }
         try {
             List<SnapshotId> all = snapshots.list();
             for (SnapshotId id : all) {
@@ -114,17 +129,25 @@ final class SnapshotRestorer {
                 return unreadable(
                         id.toString(), corruption != null ? corruption : (StorageException) e);
             }
-            return new Fault(
-                    Fault.Code.STATE_MACHINE_FAILED,
-                    "the state machine of group "
-                            + group
-                            + " could not restore snapshot "
-                            + id
-                            + ": "
-                            + Throwables.text(e)
-                            + ". The snapshot is intact but was not loaded, so this replica has"
-                            + " stopped. Fix the state machine and open the group again.");
+            return notRestored(id.toString(), e);
         }
+    }
+
+    private @Nullable Fault notRestored(String id, Throwable e) {
+        if (durable != null && e instanceof StoreFullException full) {
+            refusal = full;
+            return null;
+        }
+        return new Fault(
+                Fault.Code.STATE_MACHINE_FAILED,
+                "the state machine of group "
+                        + group
+                        + " could not restore snapshot "
+                        + id
+                        + ": "
+                        + Throwables.text(e)
+                        + ". The snapshot is intact but was not loaded, so this replica has"
+                        + " stopped. Fix the state machine and open the group again.");
     }
 
     private Fault missingStore(SnapshotId id) {

@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
@@ -13,7 +14,10 @@ import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.spi.StoreFullException;
+import dev.lockstep.raft.spi.StoreReport;
 import java.io.IOException;
+import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
@@ -165,7 +169,21 @@ public final class StateSnapshots {
      * @param then runs on the apply thread if the restore succeeds
      */
     public void restore(SnapshotMeta meta, Runnable then) {
-        queue.execute(() -> restoreNow(meta, then));
+        queue.execute(
+                new ApplyQueue.Task() {
+                    private boolean waitsForSpace;
+
+                    @Override
+                    public void run() {
+                        waitsForSpace = false;
+                        waitsForSpace = !restoreNow(meta, then);
+                    }
+
+                    @Override
+                    protected boolean hasMoreSteps() {
+                        return waitsForSpace;
+                    }
+                });
     }
 
     /** Enqueues the check of a durable store that has no snapshot. A failure stops the applier. */
@@ -191,17 +209,29 @@ public final class StateSnapshots {
         }
     }
 
-    private void restoreNow(SnapshotMeta meta, Runnable then) {
+    /** Returns false if the queue has paused, because the store is full. */
+    private boolean restoreNow(SnapshotMeta meta, Runnable then) {
         if (!applier.isRunning()) {
-            return;
+            return true;
         }
-        queue.load().longStepStarted(clock.nanoTime());
+        long startNanos = clock.nanoTime();
+        queue.load().longStepStarted(startNanos);
         try {
-            Fault fault =
+            SnapshotRestorer restorer =
                     new SnapshotRestorer(
-                                    group, strategy, durable, applier.state(), applier.longCalls())
-                            .restore(meta);
+                            group, strategy, durable, applier.state(), applier.longCalls());
+            Fault fault = restorer.restore(meta);
+            StoreFullException refusal = restorer.refusal();
+            StoreCondition store = applier.store();
+            if (refusal != null) {
+                Objects.requireNonNull(store).waitForSpace(refusal, clock.nanoTime() - startNanos);
+                return false;
+            }
             if (fault == null) {
+                if (store != null) {
+                    store.written();
+                    StoreReport unused = store.report();
+                }
                 applier.restored(meta.position().index());
                 then.run();
             } else {
@@ -211,31 +241,58 @@ public final class StateSnapshots {
             applier.stopAfterInternalError(e);
         }
         queue.load().progressed(clock.nanoTime());
+        return true;
     }
 
     /**
      * Syncs a durable state machine on the calling thread, covering at least all batches applied so
      * far. A failure stops the applier, and the caller reports it.
+     *
+     * @return the time that the sync took, in nanoseconds
+     * @throws StoreFullException if the store has no space; the applier continues
      */
-    public void syncDurableState() throws IOException {
+    public long syncDurableState() throws IOException {
         syncing.lock();
         try {
             // A checkpoint and a snapshot by reference sync from different threads.
             if (syncFailed) {
                 throw new IOException("an earlier sync of the store has failed");
             }
+            long startNanos = clock.nanoTime();
             if (durable != null) {
                 try {
                     durable.sync();
+                    synced(null);
+                } catch (StoreFullException e) {
+                    synced(e);
+                    throw e;
                 } catch (Throwable e) {
                     syncFailed = true;
                     applier.stop();
                     throw e;
                 }
             }
+            return clock.nanoTime() - startNanos;
         } finally {
             syncing.unlock();
         }
+    }
+
+    private void synced(@Nullable StoreFullException refusal) {
+        StoreCondition store = applier.store();
+        if (store != null) {
+            store.synced(refusal);
+        }
+    }
+
+    /** Returns the fault for a failed sync. */
+    public Fault notSynced(@Nullable LogPosition position, Throwable cause) {
+        return applier.explain(ApplyFaults.notSynced(group, position, cause), cause);
+    }
+
+    /** Looks for corruption after a snapshot has failed. */
+    public void failed() {
+        applier.readFailed();
     }
 
     /** Records that a durable snapshot holds the sessions up to the given index. */

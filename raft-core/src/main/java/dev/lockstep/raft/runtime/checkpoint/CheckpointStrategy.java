@@ -105,6 +105,11 @@ public final class CheckpointStrategy extends StreamStrategy implements Expiring
     }
 
     @Override
+    public boolean flushesToCapture() {
+        return true;
+    }
+
+    @Override
     public boolean needsSyncToWrite(SnapshotMeta meta) {
         return true;
     }

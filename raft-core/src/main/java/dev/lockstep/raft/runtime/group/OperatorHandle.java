@@ -128,7 +128,11 @@ public final class OperatorHandle {
     public void drainChanged() {
         lifecycle.submit(
                 false,
-                open -> open.step(new Event.Draining(group.coreLoop().isDraining())),
+                open ->
+                        open.step(
+                                new Event.Draining(
+                                        group.coreLoop().isDraining()
+                                                || group.view().hasCorruptStore())),
                 stopped -> {});
     }
 

@@ -28,6 +28,10 @@ public final class FaultCheck {
                     if (fault != null) {
                         add(byCode, name, fault.code().name(), severity(fault), fault.message());
                     }
+                    Fault full = view.storeFull();
+                    if (full != null) {
+                        add(byCode, name, full.code().name(), severity(full), full.message());
+                    }
                     add(byCode, name, "STATES_DIFFER", Severity.CRITICAL, difference(view));
                     add(byCode, name, "SNAPSHOT_FAILED", Severity.WARNING, view.snapshotFailure());
                 });

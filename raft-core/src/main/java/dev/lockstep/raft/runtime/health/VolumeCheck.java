@@ -56,7 +56,7 @@ public final class VolumeCheck {
                     HostFinding.critical(
                             DISK,
                             "the free space cannot be read: " + e.getMessage(),
-                            "Check that the log and snapshot volumes are mounted and respond."));
+                            "Check that the log, snapshot and store volumes are mounted and respond."));
         }
         String reason = mayBeBusy ? "a volume did not respond in time" : "a volume cannot be read";
         findings.add(HostFinding.notChecked(DISK, reason));
@@ -82,19 +82,18 @@ public final class VolumeCheck {
     }
 
     static HostFinding space(LogStore.Volume volume) {
-        String name = "the " + volume.contents() + " volume";
-        if (volume.totalBytes() <= 0) {
+        return space(
+                "the " + volume.contents() + " volume", volume.usableBytes(), volume.totalBytes());
+    }
+
+    static HostFinding space(String name, long usableBytes, long totalBytes) {
+        if (totalBytes <= 0) {
             return HostFinding.notChecked(DISK, name + " does not report its size");
         }
         String message =
-                name
-                        + " has "
-                        + Phrases.size(volume.usableBytes())
-                        + " free of "
-                        + Phrases.size(volume.totalBytes());
-        long wanted =
-                Math.max(MIN_FREE_BYTES, Math.min(volume.totalBytes() / 10, AMPLE_FREE_BYTES));
-        return volume.usableBytes() >= wanted
+                name + " has " + Phrases.size(usableBytes) + " free of " + Phrases.size(totalBytes);
+        long wanted = Math.max(MIN_FREE_BYTES, Math.min(totalBytes / 10, AMPLE_FREE_BYTES));
+        return usableBytes >= wanted
                 ? HostFinding.ok(DISK, message)
                 : HostFinding.warning(
                         DISK,

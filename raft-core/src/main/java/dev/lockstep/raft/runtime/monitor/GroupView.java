@@ -12,6 +12,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.time.LogClock;
 import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.StoreReport;
 import java.util.Collections;
 import java.util.Objects;
 import java.util.Set;
@@ -52,6 +53,10 @@ public final class GroupView {
     private volatile boolean runsOnWitness;
     private volatile @Nullable Fault diskFull;
     private volatile boolean lagsForFullDisk;
+    private volatile @Nullable Fault storeFull;
+    private volatile boolean waitsForStore;
+    private volatile boolean hasCorruptStore;
+    private volatile @Nullable Supplier<StoreReport> storeReport;
     private volatile @Nullable Fault lastFault;
     private volatile long uncommittedBytes;
     private volatile long unappliedBytes;
@@ -141,8 +146,44 @@ public final class GroupView {
         return runsOnWitness;
     }
 
+    /** Returns the fault if the disk of the log or of the store is full. */
     public @Nullable Fault diskFull() {
-        return diskFull;
+        Fault ofLog = diskFull;
+        return ofLog == null ? storeFull : ofLog;
+    }
+
+    /** Returns the fault if a running or opening replica's store has no space. */
+    public @Nullable Fault storeFull() {
+        return roleView.role() == Role.HALTED ? null : storeFull;
+    }
+
+    public void storeFull(@Nullable Fault now, boolean waits) {
+        storeFull = now;
+        waitsForStore = waits;
+        lastFault = now == null ? lastFault : now;
+    }
+
+    /** Returns whether the replica applies nothing until its store has space. */
+    public boolean waitsForStore() {
+        return waitsForStore;
+    }
+
+    public boolean hasCorruptStore() {
+        return hasCorruptStore;
+    }
+
+    public void corruptStore(boolean now) {
+        hasCorruptStore = now;
+    }
+
+    /** Asks a durable state machine about its store. */
+    public StoreReport storeReport() {
+        Supplier<StoreReport> source = storeReport;
+        return source == null ? StoreReport.NONE : source.get();
+    }
+
+    public void storeReport(@Nullable Supplier<StoreReport> source) {
+        storeReport = source;
     }
 
     /** Returns whether a full disk has left the replica without entries that reads need. */
@@ -340,6 +381,9 @@ public final class GroupView {
         snapshotIndex = 0;
         runsOnWitness = false;
         diskFull = null;
+        storeFull(null, false);
+        hasCorruptStore = false;
+        storeReport = null;
         noLeaderCause = null;
         failedSnapshot = null;
         stateDifference = null;

@@ -11,8 +11,10 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.apply.ApplyFaults;
 import dev.lockstep.raft.runtime.apply.DurableMachineState;
 import dev.lockstep.raft.runtime.apply.DurableStateOpener;
+import dev.lockstep.raft.runtime.apply.StoreCondition;
 import dev.lockstep.raft.runtime.apply.WitnessStateMachine;
 import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
@@ -21,6 +23,7 @@ import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.monitor.ComparisonStatus;
 import dev.lockstep.raft.runtime.replica.Replica;
+import dev.lockstep.raft.runtime.turn.GroupContext;
 import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.DurableStateMachine;
@@ -28,6 +31,7 @@ import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.spi.StoreFullException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -263,6 +267,7 @@ public final class GroupOpener {
         try {
             DurableMachineState state =
                     new DurableStateOpener(request.group(), found, machine).open(store.snapshots());
+            request.handle().context().view().storeFull(null, false);
             if (request.isReset()) {
                 state.markObsolete();
             }
@@ -276,6 +281,8 @@ public final class GroupOpener {
                                             commands,
                                             state,
                                             request));
+        } catch (StoreFullException e) {
+            waitForSpace(request, e, () -> openState(found, commands, machine, request));
         } catch (StorageException e) {
             if (e.fault().code() == Fault.Code.LOG_REVERTED) {
                 // The store is the only evidence, and the log's other groups have none.
@@ -287,6 +294,24 @@ public final class GroupOpener {
             JvmErrors.rethrowOutOfMemory(e);
             notOpened(request.handle(), OpeningFaults.stateNotOpened(request.group(), e), e);
         }
+    }
+
+    private static void waitForSpace(Request request, StoreFullException cause, Runnable retry) {
+        GroupContext context = request.handle().context();
+        if (!context.view().waitsForStore()) {
+            Fault full = ApplyFaults.storeFull(request.group(), cause);
+            context.view().storeFull(full, true);
+            context.log().error(LOG, "{}", full);
+        }
+        context.coreLoop()
+                .threadSafeTimer
+                .accept(
+                        () -> {
+                            if (!request.isClosed()) {
+                                context.applyQueue().execute(retry);
+                            }
+                        },
+                        StoreCondition.RETRY_NANOS);
     }
 
     private void notOpened(GroupHandle handle, Fault fault, Throwable cause) {

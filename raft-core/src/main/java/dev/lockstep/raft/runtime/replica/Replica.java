@@ -48,6 +48,7 @@ import dev.lockstep.raft.runtime.turn.ReplicaQuiescence;
 import dev.lockstep.raft.runtime.turn.ReplicaSender;
 import dev.lockstep.raft.runtime.turn.ReplySender;
 import dev.lockstep.raft.runtime.turn.WorkingSet;
+import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.LogStore;
@@ -180,6 +181,9 @@ public final class Replica implements GroupTurn.Owner {
                         applyTracker,
                         loop.clock(),
                         loop.metrics());
+        if (durable != null && machine instanceof DurableStateMachine own) {
+            applier.watchStore(new ReplicaStore(driver, context, own).condition);
+        }
         snapshotOwner = new ReplicaSnapshotOwner(driver, turn, sender, applyTracker);
         snapshots =
                 new ReplicaSnapshots(
@@ -649,6 +653,7 @@ public final class Replica implements GroupTurn.Owner {
             housekeeping.publishLeadership();
         } finally {
             driver.close();
+            context.view().storeReport(null); // the application may now close its store
             duties.leadershipChanged(0);
             proposals.close();
             applier.close();

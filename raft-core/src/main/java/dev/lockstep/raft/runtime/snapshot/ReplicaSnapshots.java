@@ -71,7 +71,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         this.applier = applier;
         this.applied = applier.newSnapshots(store);
         this.hostStore = store;
-        this.sync = new StoreSync(group, replica, log, applied);
+        this.sync = new StoreSync(group, replica, log, applied, writeLoop);
         this.stored =
                 new StoredSnapshots(group, replica, log, applied, sync, writeLoop, receiveLoop);
         this.memory = memory;
@@ -232,7 +232,20 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         }
     }
 
+    /** The store is synced first, because the core fixes the position when it gets the turn. */
     private void requestCopyTurn() {
+        if (!applied.strategy().flushesToCapture()) {
+            grantCopyTurn();
+        } else if (copyTurns.request(true)) {
+            writeLoop.execute(
+                    () -> {
+                        sync.syncBeforeCheckpoint();
+                        replica.post(this::grantCopyTurn);
+                    });
+        }
+    }
+
+    private void grantCopyTurn() {
         if (copyTurns.request(true)) {
             replica.step(new Event.Snapshots(new SnapshotEvent.CopyTurn()));
         }

@@ -113,6 +113,7 @@ final class SnapshotWrite {
     }
 
     private void fail(Throwable cause) {
+        context.applied.failed();
         context.replica.post(() -> context.failed.accept(meta, cause));
     }
 

@@ -51,6 +51,7 @@ final class StoredSnapshots {
         this.sync = sync;
         this.writeLoop = writeLoop;
         ExpiringFiles files = store.expiringFiles();
+        // The next sweep repeats an expiry that a full store has prevented.
         expiry =
                 files == null
                         ? null
@@ -60,7 +61,9 @@ final class StoredSnapshots {
                                 applied,
                                 writeLoop,
                                 receiveLoop::execute,
-                                meta -> sync.isWanted() && sync.sync(meta.position()));
+                                meta ->
+                                        sync.isWanted()
+                                                && sync.syncOrDefer(meta.position(), () -> {}));
     }
 
     /** Restores the newest snapshot, and then runs an action on the apply thread. */
@@ -161,7 +164,9 @@ final class StoredSnapshots {
             return;
         }
         if (store.needsSyncToDelete(position)
-                && !(sync.isWanted() && sync.sync(position) && sync.isWanted())) {
+                && !(sync.isWanted()
+                        && sync.syncOrDefer(position, () -> delete(position))
+                        && sync.isWanted())) {
             return;
         }
         try {

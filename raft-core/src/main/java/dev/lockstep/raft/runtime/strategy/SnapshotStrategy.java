@@ -119,4 +119,9 @@ public interface SnapshotStrategy {
 
     /** Returns the files that must be deleted when nothing uses them, if this kind has such. */
     @Nullable ExpiringFiles expiringFiles();
+
+    /** Returns whether a capture first writes out what the store has not synced. */
+    default boolean flushesToCapture() {
+        return false;
+    }
 }

@@ -50,7 +50,7 @@ class ChecksTest {
     @Test
     void everyCodeHasItsOwnRemedy() {
         assertThat(HostFinding.CODES.stream().map(RecentError::remedyFor))
-                .hasSize(Fault.Code.values().length + 3)
+                .hasSize(Fault.Code.values().length + 4)
                 .doesNotHaveDuplicates()
                 .doesNotContain(RecentError.remedyFor("UNKNOWN"));
     }

@@ -48,6 +48,11 @@ public final class SimulatedDisk {
         capacityBytes = bytes;
     }
 
+    /** Returns whether a capacity is set or the disk is read-only. */
+    public boolean isRestricted() {
+        return capacityBytes != Long.MAX_VALUE || readOnly;
+    }
+
     /** Sets whether a full disk also refuses overwrites, as a copy-on-write file system does. */
     public void copyOnWrite(boolean now) {
         copiesOnWrite = now;

@@ -65,7 +65,8 @@ public final class SimulatedMachine {
                         drift == 0 ? 0 : random.nextLong(-100_000, 100_000));
         this.store =
                 setup.ownState()
-                        ? new SimulatedStore(random.fork("own state"), time.sometimes())
+                        ? new SimulatedStore(
+                                random.fork("own state"), time.sometimes(), disk::isRestricted)
                         : null;
         if (drift > 0) {
             time.sometimes().hit("clock that drifts");

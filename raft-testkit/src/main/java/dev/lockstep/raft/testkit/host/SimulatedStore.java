@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.spi.StoreFullException;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
 import dev.lockstep.raft.testkit.sim.Sometimes;
 import java.io.ByteArrayInputStream;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class SimulatedStore {
     private final SeededRandom random;
     private final Sometimes sometimes;
+    private final BooleanSupplier isNearlyFull;
 
     /** Whether a restore clears the store first instead of replacing its contents atomically. */
     private final boolean clearsFirst;
@@ -38,6 +41,12 @@ public final class SimulatedStore {
     record Commit(@Nullable Payload restored, List<Command> commands, List<Note> notes) {}
 
     public SimulatedStore(SeededRandom random, Sometimes sometimes) {
+        this(random, sometimes, () -> false);
+    }
+
+    /** Creates a store that refuses most writes while its disk is nearly full. */
+    SimulatedStore(SeededRandom random, Sometimes sometimes, BooleanSupplier isNearlyFull) {
+        this.isNearlyFull = isNearlyFull;
         this.random = random;
         this.sometimes = sometimes;
         this.clearsFirst = random.nextBoolean();
@@ -50,6 +59,13 @@ public final class SimulatedStore {
             sometimes.hit("own state: newest commits lost in a crash");
         }
         commits.subList(kept, commits.size()).clear();
+    }
+
+    void checkSpace(String call) throws StoreFullException {
+        if (isNearlyFull.getAsBoolean() && random.nextInt(4) > 0) {
+            sometimes.hit("own state: no space to " + call);
+            throw new StoreFullException("no space to " + call);
+        }
     }
 
     public void commit(Commit commit) {

@@ -26,6 +26,9 @@ public class StoredMachine extends ForwardingMachine implements DurableStateMach
 
     private @Nullable Payload restored;
 
+    /** The notes of a commit that had no space, and that the host must repeat. */
+    private @Nullable List<Note> refused;
+
     public StoredMachine(Supplier<StateMachine> application, SimulatedStore store) {
         this.application = application;
         this.store = store;
@@ -38,6 +41,8 @@ public class StoredMachine extends ForwardingMachine implements DurableStateMach
 
     @Override
     public List<Note> open() throws IOException {
+        store.checkSpace("open");
+        refused = null;
         machine = application.get();
         store.loadInto(machine);
         return store.notes();
@@ -50,12 +55,22 @@ public class StoredMachine extends ForwardingMachine implements DurableStateMach
 
     @Override
     public Payload apply(Command command, EventSink events) {
+        if (refused != null) {
+            throw new AssertionError(
+                    command.position() + " runs before a refused commit is repeated");
+        }
         commands.add(command);
         return machine.apply(command, events);
     }
 
     @Override
-    public void commit(List<Note> notes) {
+    public void commit(List<Note> notes) throws IOException {
+        if (refused != null && !refused.equals(notes)) {
+            throw new AssertionError("a refused commit is repeated with other notes");
+        }
+        refused = List.copyOf(notes);
+        store.checkSpace("commit");
+        refused = null;
         store.commit(
                 new SimulatedStore.Commit(restored, List.copyOf(commands), List.copyOf(notes)));
         restored = null;
@@ -63,18 +78,21 @@ public class StoredMachine extends ForwardingMachine implements DurableStateMach
     }
 
     @Override
-    public void sync() {
+    public void sync() throws IOException {
+        store.checkSpace("sync");
         store.sync();
     }
 
     @Override
-    public void clear() {
+    public void clear() throws IOException {
+        store.checkSpace("clear");
         machine = application.get();
         store.clear();
     }
 
     @Override
     public void restore(DataInputStream in) throws IOException {
+        store.checkSpace("restore");
         store.beginRestore();
         byte[] state = in.readAllBytes();
         machine.restore(new DataInputStream(new ByteArrayInputStream(state)));

@@ -9,6 +9,7 @@ import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.LazyResults;
 import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.spi.StoreReport;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -92,6 +93,16 @@ public abstract class TransparentMachine extends ForwardingMachine
     @Override
     public OptionalLong stateBytes() {
         return durable().stateBytes();
+    }
+
+    @Override
+    public long pendingWriteBytes() {
+        return durable().pendingWriteBytes();
+    }
+
+    @Override
+    public StoreReport storeReport() {
+        return durable().storeReport();
     }
 
     @Override

@@ -14,6 +14,7 @@ import dev.lockstep.raft.spi.LazyResults;
 import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.spi.StoreReport;
 import java.io.DataInputStream;
 import java.io.InputStream;
 import java.lang.reflect.Method;
@@ -63,6 +64,12 @@ class ForwardingMachineTest {
     }
 
     private static Object sample(Class<?> type) {
+        if (type == long.class) {
+            return 7L;
+        }
+        if (type == StoreReport.class) {
+            return new StoreReport(Path.of("store"), "a bad block");
+        }
         if (type == void.class || SAMPLES.containsKey(type)) {
             return SAMPLES.get(type);
         }
