@@ -68,8 +68,11 @@ class RocksStoreTest {
     @Test
     void syncDuringAFlushCoversACommitWithoutRows() throws Exception {
         Path store = root.resolve("a");
-        RocksMemory memory = RocksMemory.ofBytes(64 << 20);
-        try (var machine = new ScriptedMachine(store, memory)) {
+        RocksSettings settings = // a compaction would change the files while they are copied
+                RocksSettings.defaults()
+                        .withMemory(RocksMemory.ofBytes(64 << 20))
+                        .withOption("level0_file_num_compaction_trigger", "20");
+        try (var machine = new ScriptedMachine(store, settings)) {
             machine.open();
             for (long note = 1; note <= 3; note++) {
                 machine.commit(List.of(new Note(1, Payload.of(note))));
