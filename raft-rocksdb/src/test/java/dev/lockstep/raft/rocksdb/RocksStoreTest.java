@@ -15,6 +15,8 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -314,7 +316,9 @@ class RocksStoreTest {
                 Files.readString(Files.copy(store.resolve("ACTIVE"), image.resolve("ACTIVE")))
                         .strip();
         Path copy = Files.createDirectory(image.resolve(active));
-        for (Path file : Directories.list(store.resolve(active))) {
+        List<Path> files = new ArrayList<>(Directories.list(store.resolve(active)));
+        Collections.reverse(files); // the manifest first, before a running flush can add to it
+        for (Path file : files) {
             try {
                 Files.copy(file, copy.resolve(file.getFileName()));
             } catch (NoSuchFileException ignored) {
