@@ -16,10 +16,13 @@ import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.runtime.health.ResourceChecks;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.DurableStateMachine;
+import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.PortCertificates;
 import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.spi.StoreReport;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -206,6 +209,9 @@ class FindingsTest {
         all.add(new Expected("faults", "WARNING", "group failing: SNAPSHOT_FAILED"));
         all.add(new Expected("quota", "WARNING", "of the data quota is used in group failing"));
 
+        n1.open("corrupt", alone, new CorruptStore());
+        all.add(new Expected("faults", "CRITICAL", "group corrupt: STORE_CORRUPT"));
+
         List<NodeId> pair = List.of(NodeId.of("n1"), NodeId.of("n2"));
         for (NodeId node : pair) {
             cluster.hosts
@@ -243,6 +249,27 @@ class FindingsTest {
         CompletableFuture<?> unused = stuck.propose(Payload.EMPTY);
         all.add(new Expected("faults", "WARNING", "LOOP_STALLED"));
         all.add(new Expected("ready", "CRITICAL", "stuck has a state machine that is stuck"));
+    }
+
+    private static final class CorruptStore extends Stateless implements DurableStateMachine {
+        @Override
+        public List<Note> open() {
+            return List.of();
+        }
+
+        @Override
+        public void commit(List<Note> notes) {}
+
+        @Override
+        public void sync() {}
+
+        @Override
+        public void clear() {}
+
+        @Override
+        public StoreReport storeReport() {
+            return new StoreReport(null, "planted");
+        }
     }
 
     private void plantRisks(List<Expected> all) throws Exception {
@@ -283,9 +310,11 @@ class FindingsTest {
                                 List.of(
                                         ResourceChecks.descriptors(701, OptionalLong.of(1000)),
                                         ResourceChecks.sync(null, 501, 1000),
+                                        HostFinding.warning("comparison", "not compared", "Wait."),
                                         HostFinding.warning("shop", "no stock", "Order more.")));
         all.add(new Expected("descriptors", "WARNING", "701 of 1000 file descriptors"));
         all.add(new Expected("sync", "WARNING", "a write has waited 501 ms"));
+        all.add(new Expected("comparison", "WARNING", "not compared"));
         all.add(new Expected("shop", "WARNING", "no stock"));
 
         misreportVersionAndClock("n3");
