@@ -44,11 +44,22 @@ final class Corruption {
             if (Files.exists(record)) {
                 Matcher name =
                         TABLE_FILE.matcher(Files.readString(record, StandardCharsets.ISO_8859_1));
-                if (name.find() && Files.exists(database.resolve(name.group()))) {
-                    StoreDirectory.verify(database.resolve(name.group()));
+                if (name.find()) {
+                    verify(name.group());
                 }
-                Files.delete(record);
+                if (description == null) {
+                    Files.delete(record);
+                }
             }
+        } catch (IOException e) {
+            LOG.warn("Cannot check the recorded corruption of {}", database, e);
+        }
+    }
+
+    /** Records the damage in a table file, if the database has one of that name. */
+    void verify(String name) {
+        try {
+            StoreDirectory.verify(database.resolve(name));
         } catch (IOException e) {
             if (e.getCause() instanceof RocksDBException cause) {
                 onError(cause);

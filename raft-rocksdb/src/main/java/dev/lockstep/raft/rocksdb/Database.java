@@ -6,7 +6,6 @@ import dev.lockstep.raft.spi.StoreFullException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -278,12 +277,14 @@ final class Database {
      * Returns the damage that a read or a compaction has met, or null. Does not wait for a close.
      */
     @Nullable String corruption() {
-        try {
-            if (!lock.isWriteLocked()) {
+        if (lock.readLock().tryLock()) { // lock() would queue behind a close that waits
+            try {
                 run(this::findBackgroundError);
+            } catch (IOException | IllegalStateException ignored) {
+                // The database is closed, or the error has been recorded if it is corruption.
+            } finally {
+                lock.readLock().unlock();
             }
-        } catch (IOException | IllegalStateException ignored) {
-            // The database is closed, or the error has been recorded if it is corruption.
         }
         return corruption.description();
     }
@@ -296,11 +297,9 @@ final class Database {
         }
     }
 
-    /** Records the error of a table file that a checkpoint shares with this database. */
-    void onVerificationFailed(Path file, RocksDBException error) {
-        if (Files.exists(path.resolve(file.getFileName()))) {
-            corruption.onError(error);
-        }
+    /** Verifies the table file that a checkpoint's damaged file is probably a link to. */
+    void onVerificationFailed(Path file) {
+        corruption.verify(file.getFileName().toString());
     }
 
     void startFlush() {
@@ -353,6 +352,10 @@ final class Database {
 
     OptionalLong measure(RocksMetrics.Probe probe) {
         return probe.tryRead(lock.readLock(), () -> closed ? null : db);
+    }
+
+    long stoppedNanos() {
+        return writer.stoppedNanos();
     }
 
     RowSource latest() {

@@ -74,7 +74,7 @@ final class DatabaseOptions implements AutoCloseable {
         tuning.put("keep_log_file_num", "2");
         tuning.put("compression", "kLZ4Compression");
         tuning.put("write_buffer_size", "" + Math.min(64 << 20, memory.activeBufferBytes()));
-        tuning.put("memtable_prefix_bloom_size_ratio", "0.005");
+        tuning.put("memtable_prefix_bloom_size_ratio", memory.allowsBufferFilter() ? "0.005" : "0");
         tuning.put("memtable_op_scan_flush_trigger", "" + DELETIONS);
         tuning.put(TunableOptions.BLOCK_SIZE, "4096");
         return tuning;

@@ -6,7 +6,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.Cache;
 import org.rocksdb.HyperClockCache;
+import org.rocksdb.LRUCache;
 import org.rocksdb.RocksDB;
 import org.rocksdb.WriteBufferManager;
 
@@ -17,6 +19,13 @@ import org.rocksdb.WriteBufferManager;
  */
 public final class RocksMemory {
     private static final long MIN_BYTES = 8L << 20;
+
+    /** A clock cache reserves addresses for its size, and aborts the process if it gets none. */
+    private static final long MAX_CLOCK_CACHE_BYTES = 64L << 30;
+
+    /** Even an empty write buffer holds its whole filter, so only this many stores get one. */
+    private static final int MAX_FILTERED_STORES = 25;
+
     private static final RocksMemory SHARED = new RocksMemory(256L << 20);
 
     private final long bytes;
@@ -25,7 +34,7 @@ public final class RocksMemory {
     private @Nullable Allocation allocation;
     private int users;
 
-    record Allocation(HyperClockCache cache, WriteBufferManager buffers) {}
+    record Allocation(Cache cache, WriteBufferManager buffers) {}
 
     private RocksMemory(long bytes) {
         this.bytes = bytes;
@@ -67,12 +76,19 @@ public final class RocksMemory {
     synchronized Allocation acquire() {
         if (allocation == null) {
             RocksDB.loadLibrary();
-            HyperClockCache cache =
-                    new HyperClockCache(bytes, 0, -1, false); // its lookups take no lock
+            Cache cache =
+                    bytes <= MAX_CLOCK_CACHE_BYTES
+                            ? new HyperClockCache(bytes, 0, -1, false) // its lookups take no lock
+                            : new LRUCache(bytes, -1, false, 0.5);
             allocation = new Allocation(cache, new WriteBufferManager(bytes / 2, cache));
         }
         users++;
         return allocation;
+    }
+
+    /** Returns whether the store that has just acquired the memory may filter its write buffers. */
+    synchronized boolean allowsBufferFilter() {
+        return users <= MAX_FILTERED_STORES;
     }
 
     synchronized void release() {

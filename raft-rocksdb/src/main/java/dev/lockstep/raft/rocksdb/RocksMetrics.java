@@ -81,6 +81,8 @@ final class RocksMetrics implements StoreMetrics {
 
     @Override
     public OptionalLong stalledNanos() {
+        Batch batch = current.get();
+        long stoppedNanos = batch == null ? 0 : batch.database().stoppedNanos();
         return read(
                 db -> {
                     String micros =
@@ -88,7 +90,7 @@ final class RocksMetrics implements StoreMetrics {
                     if (micros == null) {
                         throw new RocksDBException("this version reports no stall time");
                     }
-                    return TimeUnit.MICROSECONDS.toNanos(Long.parseLong(micros));
+                    return stoppedNanos + TimeUnit.MICROSECONDS.toNanos(Long.parseLong(micros));
                 });
     }
 

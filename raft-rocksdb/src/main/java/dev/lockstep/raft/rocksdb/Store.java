@@ -13,7 +13,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.RocksDBException;
 
 /**
  * The life cycle of a replica's databases. A restore stages a new database, and the next commit
@@ -225,8 +224,8 @@ final class Store {
             StoreDirectory.verify(file);
         } catch (IOException e) {
             Database database = active;
-            if (database != null && e.getCause() instanceof RocksDBException cause) {
-                database.onVerificationFailed(file, cause);
+            if (database != null) {
+                database.onVerificationFailed(file);
             }
             throw e;
         }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.rocksdb;
 
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -18,6 +19,7 @@ final class Writer implements AutoCloseable {
     private final RocksDB db;
     private final WriteOptions waiting;
     private final WriteOptions immediate;
+    private final AtomicLong stoppedNanos = new AtomicLong();
 
     /** Whether writes are stopped for a compaction that has no space. */
     private volatile boolean lacksSpace;
@@ -47,9 +49,16 @@ final class Writer implements AutoCloseable {
                         reason, new Status(Status.Code.IOError, Status.SubCode.NoSpace, reason));
             }
             errorsBefore = errors;
+            long startNanos = System.nanoTime();
             LockSupport.parkNanos(POLL_NANOS);
+            stoppedNanos.addAndGet(System.nanoTime() - startNanos);
         }
         lacksSpace = false;
+    }
+
+    /** Returns how long stopped writes have waited. RocksDB counts only the delayed ones. */
+    long stoppedNanos() {
+        return stoppedNanos.get();
     }
 
     /** Returns how many flushes and compactions have failed. */

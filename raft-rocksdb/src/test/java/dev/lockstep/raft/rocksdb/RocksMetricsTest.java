@@ -3,9 +3,11 @@ package dev.lockstep.raft.rocksdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.StoreMetrics;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -41,6 +43,25 @@ class RocksMetricsTest {
         }
         assertThat(metrics.sizeBytes()).isEmpty();
         assertThat(metrics.isStalled()).isEmpty();
+    }
+
+    /** Two full write buffers stop writes without delaying them first. */
+    @Test
+    void stallTimeIncludesStoppedWrites() throws IOException {
+        RocksSettings settings =
+                RocksSettings.defaults()
+                        .withOption("write_buffer_size", "64K")
+                        .withOption("level0_slowdown_writes_trigger", "1000")
+                        .withOption("level0_stop_writes_trigger", "1000");
+        try (var machine = new ScriptedMachine(directory, settings)) {
+            machine.open();
+            StoreMetrics metrics = machine.liveStoreMetrics();
+            for (int i = 0; i < 500 && metrics.stalledNanos().orElseThrow() == 0; i++) {
+                machine.run(tx -> tx.put(Payload.EMPTY, Payload.wrap(new byte[100_000])));
+                machine.commit(List.of());
+            }
+            assertThat(metrics.stalledNanos().orElseThrow()).isPositive();
+        }
     }
 
     @Test

@@ -151,6 +151,26 @@ class RocksStoreTest {
     }
 
     @Test
+    void damagedCheckpointCountsOnlyIfTheStoreSharesItsFile() throws Exception {
+        try (var machine = opened(root.resolve("store"))) {
+            machine.store("row", 1);
+            machine.checkpoint(root.resolve("checkpoint"));
+            Path shared = fileOfRows(root.resolve("checkpoint"));
+            Path namesake = Files.copy(shared, root.resolve(shared.getFileName()));
+
+            flipByte(namesake);
+            assertThatThrownBy(() -> machine.verifyCheckpointFile(namesake))
+                    .hasMessageContaining("checksum mismatch");
+            assertThat(machine.storeReport().corruption()).isNull();
+
+            flipByte(shared);
+            assertThatThrownBy(() -> machine.verifyCheckpointFile(shared))
+                    .hasMessageContaining("checksum mismatch");
+            assertThat(machine.storeReport().corruption()).contains("checksum mismatch");
+        }
+    }
+
+    @Test
     void corruptionThatACompactionMeetsIsReported() throws Exception {
         try (var machine = opened(root)) {
             for (int files = 1; files <= 4; files++) {
@@ -307,6 +327,33 @@ class RocksStoreTest {
             assertThat(memory.usedBytes()).isBetween(1_800_000L, memory.limitBytes());
         }
         assertThat(memory.usedBytes()).isZero();
+    }
+
+    @Test
+    void idleStoresLeaveTheBudgetToBusyOnes() throws Exception {
+        RocksMemory memory = RocksMemory.ofBytes(256 << 20);
+        List<ScriptedMachine> machines = new ArrayList<>();
+        try {
+            long usedByFew = 0;
+            for (int i = 0; i < 40; i++) {
+                usedByFew = i == 25 ? memory.usedBytes() : usedByFew;
+                machines.add(new ScriptedMachine(root.resolve("store" + i), memory));
+                machines.get(i).open();
+            }
+            assertThat(memory.usedBytes() - usedByFew).isLessThan(1 << 20);
+        } finally {
+            machines.forEach(ScriptedMachine::close);
+        }
+    }
+
+    @Test
+    void budgetMayExceedTheAddressSpace() throws Exception {
+        try (var machine = new ScriptedMachine(root, RocksMemory.ofBytes(Long.MAX_VALUE))) {
+            machine.open();
+            machine.store("row", 0);
+            machine.sync();
+            assertThat(machine.contents()).isEqualTo("row");
+        }
     }
 
     /** Opens a copy of the files of a store that is still open. */
