@@ -27,6 +27,9 @@ final class Batch implements RowSource {
     private long hash;
     private long pendingBytes;
 
+    /** Null until a command has written a row without reading it. */
+    private @Nullable RowHashCache recentHashes;
+
     /** Null unless the database has passed its check. */
     private @Nullable CheckedTables checked;
 
@@ -83,16 +86,30 @@ final class Batch implements RowSource {
         }
     }
 
-    void put(Table<?, ?> table, byte[] key, byte @Nullable [] old, byte[] value) {
+    /**
+     * Returns the hash of the key's current row if that needs no lookup, or else {@code UNKNOWN}.
+     */
+    long cachedHash(byte[] key) {
+        if (recentHashes == null && !Arrays.equals(key, lastKey) && !changes.containsKey(key)) {
+            recentHashes = new RowHashCache();
+        }
+        return recentHashes == null ? RowHashCache.UNKNOWN : recentHashes.get(key);
+    }
+
+    void put(Table<?, ?> table, byte[] key, long oldHash, byte[] value) {
         if (checked != null) {
             checked.onPut(table, key, value);
         }
-        replace(key, old, value);
+        replace(key, oldHash, value);
     }
 
-    void replace(byte[] key, byte @Nullable [] old, byte @Nullable [] value) {
+    void replace(byte[] key, long oldHash, byte @Nullable [] value) {
         if (hashesRows) {
-            hash += RowHash.of(key, value) - RowHash.of(key, old);
+            long newHash = RowHash.of(key, value);
+            hash += newHash - oldHash;
+            if (recentHashes != null) {
+                recentHashes.put(key, newHash);
+            }
         }
         changes.put(key, Optional.ofNullable(value));
         pendingBytes += CHANGE_OVERHEAD_BYTES + key.length + (value == null ? 0 : value.length);

@@ -36,7 +36,7 @@ final class RowHash {
     }
 
     /** SplitMix64's finalizer. Checksums are linear, so differences could cancel without it. */
-    private static long mix(long value) {
+    static long mix(long value) {
         long mixed = (value ^ value >>> 30) * 0xbf58476d1ce4e5b9L;
         mixed = (mixed ^ mixed >>> 27) * 0x94d049bb133111ebL;
         return mixed ^ mixed >>> 31;

@@ -39,13 +39,14 @@ public final class Transaction extends ReadView {
     /** Inserts or replaces a row. */
     public <K, V> void put(Table<K, V> table, K key, V value) {
         byte[] encoded = table.encodeKey(key);
-        byte[] old = null;
-        if (batch.hashesRows()) {
-            old = lookUp(table, encoded);
-        } else {
-            onUse(table);
-        }
-        batch.put(table, encoded, old, table.encodeValue(value));
+        onUse(table);
+        long oldHash = batch.hashesRows() ? currentHash(table, encoded) : 0;
+        batch.put(table, encoded, oldHash, table.encodeValue(value));
+    }
+
+    private long currentHash(Table<?, ?> table, byte[] key) {
+        long cached = batch.cachedHash(key);
+        return cached != RowHashCache.UNKNOWN ? cached : RowHash.of(key, lookUp(table, key));
     }
 
     /** Deletes a row of {@link Table#RAW}, and returns whether it existed. */
@@ -58,7 +59,7 @@ public final class Transaction extends ReadView {
         byte[] encoded = table.encodeKey(key);
         byte[] old = lookUp(table, encoded);
         if (old != null) {
-            batch.replace(encoded, old, null);
+            batch.replace(encoded, RowHash.of(encoded, old), null);
         }
         return old != null;
     }

@@ -2,6 +2,7 @@ package dev.lockstep.raft.benchmarks.replication.adapter;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.rocksdb.ReadView;
+import dev.lockstep.raft.rocksdb.RocksMemory;
 import dev.lockstep.raft.rocksdb.RocksSettings;
 import dev.lockstep.raft.rocksdb.RocksStateMachine;
 import dev.lockstep.raft.rocksdb.Transaction;
@@ -12,11 +13,17 @@ import java.util.Objects;
 
 /** Puts each command into {@code raft-rocksdb}. */
 final class LockstepStore extends RocksStateMachine<Payload, Payload, Payload> {
+    /** What {@link JRaftStore} has when it reads: its cache, and two write buffers of 64 MiB. */
+    private static final long PEER_MEMORY_BYTES = (256L + 2 * 64) << 20;
+
     private final Counter counter;
     private final boolean readsOldValue;
 
     private LockstepStore(Path directory, Counter counter, boolean readsOldValue) {
-        super(RAW, directory);
+        super(
+                RAW,
+                directory,
+                readsOldValue ? RocksMemory.ofBytes(PEER_MEMORY_BYTES) : RocksMemory.shared());
         this.counter = counter;
         this.readsOldValue = readsOldValue;
     }

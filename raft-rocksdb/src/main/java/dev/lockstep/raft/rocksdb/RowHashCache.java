@@ -1,0 +1,116 @@
+package dev.lockstep.raft.rocksdb;
+
+import java.lang.ref.SoftReference;
+import java.nio.ByteBuffer;
+import java.security.SecureRandom;
+
+/**
+ * Remembers the hashes of the rows that one store has recently written, so that overwriting such a
+ * row needs no lookup in RocksDB. It must be told of every write. Not thread-safe.
+ *
+ * <p>All stores of the process share one table, without a lock. A key is known by two independent
+ * digests with this instance's secret seeds: one selects a bucket, and the other is its tag. A slot
+ * holds the row's hash, and that hash XOR the tag. A slot that another store has overwritten, even
+ * in part, therefore matches no tag. The chance of a false match is 2<sup>-62</sup> per lookup.
+ */
+final class RowHashCache {
+    /** Stands for a row that is not cached. The rare row with this hash is always looked up. */
+    static final long UNKNOWN = 0;
+
+    /** Four slots of two longs, which is one cache line. */
+    private static final int BUCKET_LONGS = 8;
+
+    private static final long MAX_BYTES = 64L << 20;
+
+    private static SoftReference<long[]> shared = new SoftReference<>(null);
+
+    /** Soft, so that the table never causes an {@link OutOfMemoryError}. */
+    private final SoftReference<long[]> slots;
+
+    private final long bucketSeed;
+    private final long tagSeed;
+    private int writes;
+
+    // The digests of the last key, which a write usually has in common with the preceding lookup.
+    private byte[] digested = {};
+    private int bucket;
+    private long tag;
+
+    RowHashCache() {
+        this(sharedTable());
+    }
+
+    RowHashCache(long[] table) {
+        SecureRandom random = new SecureRandom();
+        this.slots = new SoftReference<>(table);
+        this.bucketSeed = random.nextLong();
+        this.tagSeed = random.nextLong();
+    }
+
+    private static synchronized long[] sharedTable() {
+        long[] table = shared.get();
+        if (table == null) {
+            Runtime heap = Runtime.getRuntime();
+            long freeBytes = heap.maxMemory() - heap.totalMemory() + heap.freeMemory();
+            long bytes = Math.min(MAX_BYTES, Math.min(heap.maxMemory() / 16, freeBytes / 4));
+            table = new long[Math.max(BUCKET_LONGS, (int) (bytes / Long.BYTES))];
+            shared = new SoftReference<>(table);
+        }
+        return table;
+    }
+
+    /** Returns the hash of the key's row, or {@link #UNKNOWN}. */
+    long get(byte[] key) {
+        long[] table = slots.get();
+        if (table == null) {
+            return UNKNOWN;
+        }
+        digest(key, table.length / BUCKET_LONGS);
+        for (int slot = bucket; slot < bucket + BUCKET_LONGS; slot += 2) {
+            long hash = table[slot];
+            if ((hash ^ table[slot + 1]) == tag) {
+                return hash;
+            }
+        }
+        return UNKNOWN;
+    }
+
+    /** Records the new hash of the key's row, which is {@link #UNKNOWN} after a deletion. */
+    void put(byte[] key, long hash) {
+        long[] table = slots.get();
+        if (table == null) {
+            return;
+        }
+        digest(key, table.length / BUCKET_LONGS);
+        int chosen = -1;
+        for (int slot = bucket; slot < bucket + BUCKET_LONGS; slot += 2) {
+            long old = table[slot];
+            if ((old ^ table[slot + 1]) == tag) {
+                chosen = slot;
+                break;
+            }
+            chosen = old == UNKNOWN ? slot : chosen;
+        }
+        chosen = chosen >= 0 ? chosen : bucket + (writes++ * 2 & BUCKET_LONGS - 1);
+        table[chosen] = hash;
+        table[chosen + 1] = hash ^ tag;
+    }
+
+    @SuppressWarnings("ReferenceEquality") // an encoded key is never modified
+    private void digest(byte[] key, int buckets) {
+        if (key == digested) {
+            return;
+        }
+        long first = RowHash.mix(bucketSeed + key.length);
+        long second = RowHash.mix(tagSeed + key.length);
+        ByteBuffer bytes = ByteBuffer.wrap(key);
+        while (bytes.hasRemaining()) {
+            long word = bytes.remaining() >= Long.BYTES ? bytes.getLong() : bytes.get();
+            first = RowHash.mix(first + word);
+            second = RowHash.mix(second + word);
+        }
+        digested = key;
+        bucket = Math.floorMod(first, buckets) * BUCKET_LONGS;
+        tag = second;
+    }
+}

@@ -1,0 +1,95 @@
+package dev.lockstep.raft.rocksdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.model.Payload;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RowHashCacheTest {
+    private static byte[] key(int number) {
+        return Payload.of("k".repeat(number % 12) + number).toByteArray();
+    }
+
+    @Test
+    void keepsTheLatestHashOfEachKeyThatFits() {
+        RowHashCache cache = new RowHashCache(new long[8]);
+        for (int round = 1; round <= 3; round++) {
+            for (int i = 0; i < 4; i++) {
+                cache.put(key(i), 10L * round + i);
+            }
+        }
+
+        assertThat(IntStream.range(0, 5).mapToLong(i -> cache.get(key(i))))
+                .containsExactly(30L, 31L, 32L, 33L, RowHashCache.UNKNOWN);
+    }
+
+    @Test
+    void storesThatRaceForOneTableNeverGetAWrongHash() {
+        long[] table = new long[32];
+        IntStream.range(0, 4)
+                .parallel()
+                .forEach(
+                        seed -> {
+                            RowHashCache cache = new RowHashCache(table);
+                            SplittableRandom random = new SplittableRandom(seed);
+                            long[] latest = new long[10];
+                            for (int i = 0; i < 200_000; i++) {
+                                int number = random.nextInt(latest.length);
+                                long found = cache.get(key(number));
+                                if (found != RowHashCache.UNKNOWN && found != latest[number]) {
+                                    throw new AssertionError("seed " + seed + ", step " + i);
+                                }
+                                latest[number] = random.nextInt(5) == 0 ? 0 : random.nextLong();
+                                cache.put(key(number), latest[number]);
+                            }
+                        });
+    }
+
+    @Test
+    void stateHashIsThatOfTheRowsAfterBlindWritesAndDiscardedBatches(@TempDir Path root)
+            throws IOException {
+        SplittableRandom random = new SplittableRandom(1);
+        Map<Integer, Payload> committed = new HashMap<>();
+        try (var machine = ScriptedMachine.opened(root)) {
+            for (int batch = 0; batch < 300; batch++) {
+                Map<Integer, Payload> rows = new HashMap<>(committed);
+                machine.run(
+                        tx -> {
+                            for (int i = 0; i < 20; i++) {
+                                int number = random.nextInt(100);
+                                if (random.nextInt(4) == 0) {
+                                    rows.remove(number);
+                                    tx.delete(Payload.wrap(key(number)));
+                                } else {
+                                    rows.put(number, Payload.of(random.nextLong()));
+                                    tx.put(Payload.wrap(key(number)), rows.get(number));
+                                }
+                            }
+                        });
+                long expected =
+                        rows.entrySet().stream()
+                                .mapToLong(
+                                        row ->
+                                                RowHash.of(
+                                                        key(row.getKey()),
+                                                        row.getValue().toByteArray()))
+                                .sum();
+                assertThat(machine.stateHash()).as("batch %d", batch).hasValue(expected);
+                if (batch % 100 == 50) {
+                    machine.open();
+                } else {
+                    machine.commit(List.of());
+                    committed = rows;
+                }
+            }
+        }
+    }
+}
