@@ -2,7 +2,12 @@ package dev.lockstep.raft.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.spi.ComparableState.Difference;
 import dev.lockstep.raft.spi.FormatChange;
 import java.io.IOException;
@@ -10,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 class DeclaredTablesTest {
     static final Table<Long, Long> CONSTANT = Table.of("constant", Table.LONG, Table.LONG);
@@ -42,6 +48,49 @@ class DeclaredTablesTest {
                 .containsExactlyInAnyOrder("constant", "outer", "inherited", "captured", "own");
     }
 
+    @Test
+    void keyBelongsToTheTableWhosePrefixItHas() {
+        var tables = new DeclaredTables(getClass(), List.of(outer, CONSTANT));
+        assertThat(tables.nameOf(outer.encodeKey(""))).isEqualTo("outer");
+        assertThat(tables.nameOf(CONSTANT.encodeKey(1L))).isEqualTo("constant");
+        assertThat(tables.nameOf(table("other").encodeKey("key"))).isNull();
+    }
+
+    private static final class Nested {}
+
+    @Test
+    void staticClassSeesTheConstantsAroundIt() {
+        assertThat(TableFields.of(new Nested())).containsExactly(CONSTANT);
+    }
+
+    @Test
+    void warnsOnceOfAnUndeclaredTableAndOfJsonKeys() {
+        class Owner {}
+        var json = Table.of("json", Codec.of(Payload::of, Payload::asString), Table.STRING);
+        var tables = new DeclaredTables(Owner.class, List.of(outer, json));
+        Logger logger = (Logger) LoggerFactory.getLogger(RocksStateMachine.class);
+        Level level = logger.getLevel();
+        ListAppender<ILoggingEvent> logged = new ListAppender<>();
+        logged.start();
+        logger.addAppender(logged);
+        logger.setLevel(Level.WARN);
+        try {
+            for (int i = 0; i < 2; i++) {
+                List.of(Table.RAW, outer, table("outer"), CONSTANT).forEach(tables::onUse);
+                tables.onScan(outer, outer.encodeKey("{\"a\":1}"));
+                tables.onScan(json, json.encodeKey("{\"a\":1}"));
+            }
+        } finally {
+            logger.detachAppender(logged);
+            logger.setLevel(level);
+        }
+        assertThat(logged.list)
+                .map(ILoggingEvent::getFormattedMessage)
+                .satisfiesExactly(
+                        first -> assertThat(first).contains("'constant' without declaring it"),
+                        second -> assertThat(second).contains("'json', whose keys are JSON"));
+    }
+
     private ScriptedMachine declaring(String directory, Table<?, ?>... tables) {
         var machine = new ScriptedMachine(root.resolve(directory));
         machine.tables = List.of(tables);
@@ -65,6 +114,12 @@ class DeclaredTablesTest {
         assertThat(changes(description, narrower, old)).isEmpty();
         assertThat(changes(description, narrower))
                 .containsExactly("the values of table 'plans': paid was removed");
+        var keyed = Table.of("plans", new Words("ada"), Table.STRING);
+        assertThat(
+                        changes(
+                                declaring("unused", keyed).formatDescription(),
+                                Table.of("plans", new Words("bob"), Table.STRING)))
+                .containsExactly("the keys of table 'plans': ada was removed");
         assertThat(changes(description, outer))
                 .singleElement()
                 .asString()
@@ -81,6 +136,9 @@ class DeclaredTablesTest {
             one.commit(List.of());
             assertThat(one.firstStateDifference(other))
                     .isEqualTo(new Difference("constant[7]", "10", "no row"));
+            assertThat(other.firstStateDifference(one))
+                    .isEqualTo(new Difference("constant[7]", "no row", "10"));
+
             other.run(tx -> tx.put(CONSTANT, 7L, 11L));
             assertThat(one.firstStateDifference(other))
                     .isEqualTo(new Difference("constant[7]", "10", "11"));

@@ -58,6 +58,70 @@ class RocksStoreTest {
     }
 
     @Test
+    void replacedAbandonedAndFailedDatabasesAreClosedAndDeleted() throws Exception {
+        Path store = root.resolve("store");
+        Path checkpoint = root.resolve("checkpoint");
+        Files.createDirectories(store.resolve("discarded-before-a-crash/files"));
+        RocksMemory memory = RocksMemory.ofBytes(8 << 20);
+        try (var machine = new ScriptedMachine(store, memory)) {
+            machine.open();
+            machine.store("row", 1);
+            machine.sync();
+            machine.checkpoint(checkpoint);
+            machine.restoreCheckpoint(checkpoint);
+            machine.restoreCheckpoint(checkpoint);
+            machine.commit(List.of());
+            assertThat(store.resolve("db-0")).as("replaced").doesNotExist();
+            assertThat(store.resolve("db-1")).as("abandoned").doesNotExist();
+
+            Files.delete(checkpoint.resolve("CURRENT"));
+            assertThatThrownBy(() -> machine.restoreCheckpoint(checkpoint))
+                    .isInstanceOf(IOException.class);
+            assertThat(machine.contents()).isEqualTo("row");
+        }
+        assertThat(Directories.list(store))
+                .containsExactly(store.resolve("ACTIVE"), store.resolve("db-2"));
+        assertThat(memory.usedBytes()).as("memory of open databases").isZero();
+    }
+
+    @Test
+    void storeWithCorruptNotesIsClosedAndNamesTheRemedy() throws Exception {
+        RocksMemory memory = RocksMemory.ofBytes(8 << 20);
+        try (var machine = new ScriptedMachine(root, memory)) {
+            machine.open();
+            machine.commit(List.of(new Note(1, Payload.of("note"))));
+            machine.sync();
+            flipByte(tableFiles(root.resolve("db-0")).get(0));
+
+            assertThatThrownBy(machine::open).hasMessageContaining("lockstep reset");
+            assertThat(memory.usedBytes()).isZero();
+        }
+    }
+
+    @Test
+    void viewOfAConcurrentQueryEndsWithIt() throws Exception {
+        Store store = new Store(root, RocksSettings.defaults());
+        store.open();
+        try {
+            var query = store.prepare(new DeclaredTables(getClass(), List.of()), view -> view);
+            ReadView view = query.run();
+            assertThatThrownBy(() -> view.get(Payload.EMPTY)).hasMessageContaining("valid only");
+            assertThat(snapshots(store)).isOne();
+            query.close();
+            assertThat(snapshots(store)).isZero();
+        } finally {
+            store.close();
+        }
+    }
+
+    private static long snapshots(Store store) {
+        return store.batch()
+                .database()
+                .measure(db -> db.getLongProperty("rocksdb.num-snapshots"))
+                .orElseThrow();
+    }
+
+    @Test
     void syncMakesCommitsDurable() throws Exception {
         try (var machine = opened(root.resolve("a"))) {
             machine.store("synced", 1);
@@ -148,6 +212,18 @@ class RocksStoreTest {
         }
         assertThat(Directories.list(root))
                 .containsExactly(root.resolve("ACTIVE"), root.resolve("db-1"));
+    }
+
+    @Test
+    void checkOfTablesDoesNotBlameTheReleaseForCorruption() throws Exception {
+        try (var machine = opened(root)) {
+            machine.store("row", 1);
+            machine.sync();
+            flipByte(fileOfRows(root.resolve("db-0")));
+            machine.open();
+            machine.checkData();
+            assertThat(machine.storeReport().corruption()).contains("checksum mismatch");
+        }
     }
 
     @Test

@@ -10,6 +10,7 @@ import java.io.InterruptedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.RocksDB;
@@ -158,6 +159,43 @@ class TableCheckTest {
         halts("unknown word", paid);
         run(tx -> tx.scan(free, null, HIDDEN).forEach(row -> tx.delete(free, row.key())), free);
         starts(free);
+    }
+
+    @Test
+    void sampledTableHaltsOnceATenthOfTheSampleFails() throws IOException {
+        var loose = Table.of("plans", Table.STRING, Table.STRING);
+        var strict = Table.of("plans", Table.STRING, Codec.of(Payload::of, new Words("a")::decode));
+        runUnchecked(fill(loose, "a"));
+        starts(loose);
+        run(tx -> IntStream.range(0, 50).forEach(i -> tx.put(loose, key(i), "b")), loose);
+        halts("unknown word b", strict);
+
+        run(tx -> IntStream.range(20, 50).forEach(i -> tx.put(loose, key(i), "a")), loose);
+        starts(strict);
+    }
+
+    @Test
+    void tableWithUnreadableRowsHaltsOnlyIfAChangeLeavesNoneReadable() throws IOException {
+        run(fill(free, "free").andThen(tx -> tx.put(paid, key(0), "paid")), free);
+        halts("unknown word", new Words("gold").table());
+        starts(paid);
+    }
+
+    @Test
+    void everyRowOfAnUndeclaredTableIsTried() throws IOException {
+        run(tx -> List.of("free", "paid").forEach(word -> tx.put(both, word, word)), free);
+        starts(free);
+    }
+
+    @Test
+    void sampleOfLargeRowsIsSmall() throws IOException {
+        String large = "x".repeat(100_000);
+        Words codec = new Words(large);
+        var table = codec.table();
+        run(tx -> IntStream.range(0, 100).forEach(i -> tx.put(table, key(i), large)), table);
+        codec.decoded = 0;
+        starts(table);
+        assertThat(codec.decoded).isBetween(1, 10);
     }
 
     @Test

@@ -157,4 +157,10 @@ class TransactionTest {
     void rowHashNeverChanges() {
         assertThat(RowHash.of(new byte[] {1}, new byte[] {2})).isEqualTo(4131918726706626338L);
     }
+
+    @Test
+    void prefixEndsAtItsLastByteThatCanBeRaised() {
+        assertThat(KeyRange.startingWith(new byte[] {1, -1}).to()).containsExactly(2);
+        assertThat(KeyRange.startingWith(new byte[] {-1, -1}).to()).isNull();
+    }
 }
