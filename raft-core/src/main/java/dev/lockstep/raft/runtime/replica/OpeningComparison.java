@@ -46,8 +46,8 @@ final class OpeningComparison {
     private static final int PENDING_TIMEOUTS = 60;
 
     private static final String NO_PEER =
-            "no other full voter runs, or the others hash their states in another way, or they"
-                    + " differ";
+            "no other full voter runs, or the others have no hash or another kind, or they"
+                    + " differ among themselves";
 
     private static final String THROWS = "its hash has thrown an exception";
 
@@ -128,7 +128,11 @@ final class OpeningComparison {
 
     private void onOffer(Applier.HashOffer offer) {
         if (offer == Applier.HashOffer.NONE) {
-            settle(ComparisonStatus.skipped("the state machine has no stateHash or stateHasher"));
+            if (core.ownStanding() != Standing.DIFFERS) { // dropping the hash repairs nothing
+                settle(
+                        ComparisonStatus.skipped(
+                                "the state machine has no stateHash or stateHasher, or its store keeps no row hash"));
+            }
         } else if (offer == Applier.HashOffer.THROWS) {
             notCompared(THROWS);
         } else {

@@ -40,7 +40,7 @@ class DifferingReplicaTest {
     private long total;
 
     /**
-     * @param scheme 0 for a {@code stateHash}, and from 2 on with a further part
+     * @param scheme -1 for no hash, 0 for a {@code stateHash}, and from 2 on with a further part
      */
     private record Release(long step, long scheme, boolean hasParts) {}
 
@@ -70,7 +70,7 @@ class DifferingReplicaTest {
 
         @Override
         public StateHasher stateHasher() {
-            return release.hasParts() || release.scheme() != 0 ? this : null;
+            return release.hasParts() || release.scheme() > 0 ? this : null;
         }
 
         @Override
@@ -262,6 +262,15 @@ class DifferingReplicaTest {
         options = RaftOptions.defaults();
         deploy("n1", GOOD);
         assertServes("n1");
+    }
+
+    @Test
+    void releaseWithoutAHashDoesNotEndTheDifference() {
+        startWithDifferingFirstHost();
+
+        deploy("n1", new Release(105, -1, false));
+
+        assertAnswersNothing("n1");
     }
 
     @Test
