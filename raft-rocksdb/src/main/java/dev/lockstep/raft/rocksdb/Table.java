@@ -20,8 +20,11 @@ import org.jspecify.annotations.Nullable;
  * @param <V> the type of values
  */
 public final class Table<K, V> {
-    /** Encodes text as UTF-8, which orders it by code point. */
-    public static final Codec<String> STRING = Codec.of(Payload::of, Payload::asString);
+    /**
+     * Encodes text as UTF-8, which orders it by code point. An unpaired surrogate becomes "?", with
+     * a warning.
+     */
+    public static final Codec<String> STRING = new TextCodec();
 
     /** Encodes numbers in numeric order, including negative ones. */
     public static final Codec<Long> LONG =

@@ -68,7 +68,10 @@ final class TunableOptions {
                     "the RocksDB option '" + name + "' cannot be set; these can: " + all);
         }
         // RocksDB's parser would take what follows a semicolon for another option.
-        if (!value.matches(name.equals(BLOCK_SIZE) ? "[1-9][0-9]{2,7}" : "[-\\w.:]+")) {
+        boolean isWellFormed =
+                value.matches(name.equals(BLOCK_SIZE) ? "[1-9][0-9]{2,7}" : "[\\w.:]+")
+                        || (name.equals("max_open_files") && value.equals("-1"));
+        if (!isWellFormed || value.contains("Xpress")) { // only Windows could read that compression
             throw invalid(Map.of(name, value));
         }
         RocksDB.loadLibrary();
@@ -108,6 +111,9 @@ final class TunableOptions {
     }
 
     private static IllegalArgumentException invalid(Map<String, String> options) {
-        return new IllegalArgumentException("invalid value of a RocksDB option: " + options);
+        return new IllegalArgumentException(
+                "invalid value of a RocksDB option: "
+                        + options
+                        + ". Write it as in an OPTIONS file, such as 64M or kZSTD");
     }
 }

@@ -109,6 +109,8 @@ class RocksSettingsTest {
         "compression, zip",
         "max_open_files, many",
         "block_size, 0",
+        "write_buffer_size, -1",
+        "compression, kXpressCompression",
         "compression, kZSTD;compaction_style=kCompactionStyleFIFO"
     })
     void invalidValueIsRefused(String name, String value) {
