@@ -102,9 +102,10 @@ class FullVolumeTest {
         long rows = 0;
         String failure = "";
         while (!failure.contains("MANIFEST")) {
-            machine.store("row" + ++rows, 1);
+            String row = "row" + ++rows;
+            repeat(() -> machine.store(row, 1)); // a compaction may have met the full volume
             if (manifestBytes() % PAGE_BYTES < PAGE_BYTES - 200) {
-                machine.sync();
+                repeat(machine::sync);
                 continue;
             }
             fill(2 * PAGE_BYTES); // for the table files of the rows and of the notes
