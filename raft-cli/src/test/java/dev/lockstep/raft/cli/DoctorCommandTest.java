@@ -107,7 +107,7 @@ class DoctorCommandTest {
                                 .contains(
                                         "1 group has 2 voters",
                                         "WARNING [nodes] n3",
-                                        "not checked [sync, clock, disk, descriptors, permissions, certificates, versions, options, voters, backup, faults, ready, quota, zones, timers] n3"));
+                                        "not checked [sync, clock, disk, descriptors, permissions, certificates, versions, options, voters, backup, faults, ready, quota, zones, timers, comparison] n3"));
         assertThat(run("doctor --json").fails(1, "").json().getAsJsonArray("findings").toString())
                 .contains("NOT_CHECKED", "WARNING");
     }

@@ -43,9 +43,10 @@ public final class ComparisonCheck {
                         + Phrases.groups(groups)
                         + " was not compared with the other replicas' when it opened: "
                         + status.cause();
+        // The application's own choice leaves nothing to do, and doctor's summary as in 0.5.
         HostFinding finding =
                 status.standing() == Standing.CLEARED
-                        ? HostFinding.notChecked(NAME, message)
+                        ? HostFinding.ok(NAME, message)
                         : HostFinding.warning(
                                 NAME,
                                 message,

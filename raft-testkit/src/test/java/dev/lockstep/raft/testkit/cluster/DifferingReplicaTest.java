@@ -257,7 +257,8 @@ class DifferingReplicaTest {
         options = options.with().compareStateOnOpen(false).build();
         deploy("n1", GOOD);
         assertServes("n1");
-        assertThat(comparisonFindings("n1")).containsExactly(Severity.NOT_CHECKED);
+        assertThat(hosts.host("n1").findings())
+                .anyMatch(each -> each.message().contains("an option turns the comparison off"));
 
         options = RaftOptions.defaults();
         deploy("n1", GOOD);
