@@ -49,16 +49,6 @@ public interface CheckpointStateMachine extends DurableStateMachine {
      */
     void restoreCheckpoint(Path source) throws IOException;
 
-    /**
-     * Names the checkpoint directory, which is on the store's volume.
-     *
-     * @since 0.6
-     */
-    @Override
-    default StoreReport storeReport() {
-        return new StoreReport(checkpointDirectory(), null);
-    }
-
     /** Packs a checkpoint as a {@link FileSnapshot}. */
     @Override
     default SnapshotSource snapshot() {

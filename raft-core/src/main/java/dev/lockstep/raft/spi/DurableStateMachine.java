@@ -141,12 +141,15 @@ public interface DurableStateMachine extends StateMachine {
 
     /**
      * Describes the store for the host's health checks. Called on any thread after {@link #open},
-     * concurrently with the other methods, and must not wait for them. The default reports nothing.
+     * concurrently with the other methods, and must not wait for them. The default names only the
+     * directory of a {@link CheckpointStateMachine}'s checkpoints.
      *
      * @since 0.6
      */
     default StoreReport storeReport() {
-        return StoreReport.NONE;
+        return this instanceof CheckpointStateMachine files
+                ? new StoreReport(files.checkpointDirectory(), null)
+                : StoreReport.NONE;
     }
 
     /**
