@@ -147,7 +147,21 @@ final class OpeningComparison {
 
     void hashed(StateHash hash) {
         scheme = hash.index() > afterIndex ? OptionalLong.of(hash.scheme()) : scheme;
+        if (isWaiting && nextPoll != null && hash.index() > afterIndex) {
+            // The pause has grown while no answer was possible. The poll stays as it is, because
+            // it measures the wait.
+            EventLoop.Cancellation unused =
+                    context.afterUnlessStopped(
+                            shortestPauseNanos(), () -> context.turn().post(this::askIfWaiting));
+        }
         askAgain();
+    }
+
+    private void askIfWaiting() {
+        ReplicaId leader = driver.announced().leader();
+        if (isWaiting && leader != null && !context.isClosing() && !driver.isStopped()) {
+            ask(leader, driver.nowNanos());
+        }
     }
 
     /** Asks again soon, because a comparison has run, or the leader or its peers have changed. */
@@ -204,7 +218,7 @@ final class OpeningComparison {
         if (nextPoll != null) {
             nextPoll.cancel();
         }
-        long doubled = Math.max(2 * pauseNanos, driver.options().heartbeatInterval().toNanos() / 4);
+        long doubled = Math.max(2 * pauseNanos, shortestPauseNanos());
         pauseNanos = isWaiting ? Math.min(timeoutNanos(), doubled) : doubled;
         nextPoll = context.afterUnlessStopped(pauseNanos, () -> context.turn().post(this::poll));
     }
@@ -356,6 +370,10 @@ final class OpeningComparison {
     void fail(NotDone why) {
         barriers.forEach(barrier -> barrier.fail(why));
         barriers.clear();
+    }
+
+    private long shortestPauseNanos() {
+        return driver.options().heartbeatInterval().toNanos() / 4;
     }
 
     private long timeoutNanos() {

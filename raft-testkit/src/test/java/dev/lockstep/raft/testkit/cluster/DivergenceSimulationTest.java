@@ -34,6 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Replicas that differ, briefly or for good, and deploys of a release that computes another state.
@@ -59,6 +60,7 @@ class DivergenceSimulationTest {
         private final long ownStep = step;
         private final boolean fails = hashFails;
         long count;
+        int hashes;
 
         /** Part of the state until the next command. */
         long cache;
@@ -118,6 +120,7 @@ class DivergenceSimulationTest {
                 if (!hashCost.isZero()) {
                     sleeper.accept(hashCost);
                 }
+                hashes++;
                 return hash;
             };
         }
@@ -243,6 +246,25 @@ class DivergenceSimulationTest {
             }
             default -> cluster.heal();
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {400, 800, 1_600})
+    void replicaIsReadySoonAfterItsSlowHash(int hashMillis) {
+        start(3);
+        hashCost = Duration.ofMillis(hashMillis);
+        String node = follower();
+        restart(node);
+
+        int millisSinceHash = 0;
+        for (int passed = 0; passed < 10_000 && !isReady(node); passed += 10) {
+            int hashes = newest.hashes;
+            pass(10);
+            millisSinceHash = newest.hashes == hashes ? millisSinceHash + 10 : 0;
+        }
+
+        assertThat(isReady(node)).isTrue();
+        assertThat(millisSinceHash).isLessThan(100);
     }
 
     @Test
