@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Objects;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +38,9 @@ final class CheckpointDownload {
     private long frameAt;
 
     private long unsynced;
+
+    /** Ends before the next sync starts, and so before a file is named or progress is recorded. */
+    private @Nullable BackgroundSync syncing;
 
     /** Starts a download in an empty directory. */
     CheckpointDownload(Path directory, SnapshotId id, int headerBytes) {
@@ -93,8 +97,10 @@ final class CheckpointDownload {
 
     /**
      * Stores a chunk that starts at {@link #storedBytes}, and advances to the next missing byte.
+     *
+     * @param background may run the syncs that only limit the unsynced bytes
      */
-    void writeFiles(Layout files, ByteBuffer chunk) throws IOException {
+    void writeFiles(Layout files, ByteBuffer chunk, Executor background) throws IOException {
         long from = stored;
         long end = from + chunk.remaining();
         Path unfinished = null;
@@ -119,15 +125,37 @@ final class CheckpointDownload {
         }
         stored = Math.max(stored, end);
         boolean isDue = ProgressRecord.isDue(id, from, stored);
-        if (unfinished != null && (isDue || unsynced >= SYNCED_BYTES)) {
+        if (unfinished != null && isDue) {
             sync(unfinished);
+        } else if (unfinished != null && unsynced >= SYNCED_BYTES) {
+            awaitSync();
+            syncing = new BackgroundSync(unfinished);
+            unsynced = 0;
+            background.execute(syncing);
         }
         if (isDue) {
             files.record(stored);
         }
     }
 
+    /** Ends the download, so that its last sync cannot consume an error of the next download. */
+    void end() {
+        try {
+            awaitSync();
+        } catch (IOException e) {
+            // These bytes are not recorded, so they are fetched again.
+        }
+    }
+
+    private void awaitSync() throws IOException {
+        if (syncing != null) {
+            syncing.await();
+            syncing = null;
+        }
+    }
+
     private void sync(Path part) throws IOException {
+        awaitSync();
         FileTrees.syncFile(part);
         unsynced = 0;
     }

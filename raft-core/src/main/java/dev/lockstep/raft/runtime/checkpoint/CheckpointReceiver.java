@@ -16,6 +16,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -163,7 +164,7 @@ final class CheckpointReceiver {
     /**
      * Works on the last chunk. Returns the next offset to fetch, or -1 if it must be called again.
      */
-    long advance() throws IOException {
+    long advance(Executor background) throws IOException {
         Layout layout = download == null ? null : download.layout();
         if (download == null || layout == null) {
             return received;
@@ -180,7 +181,7 @@ final class CheckpointReceiver {
         if (!fits) {
             checkSpace(layout, from);
         }
-        download.writeFiles(layout, chunk);
+        download.writeFiles(layout, chunk, background);
         chunk = ByteBuffer.allocate(0);
         fits = !ProgressRecord.isDue(layout.id, from, download.storedBytes());
         return download.storedBytes();
@@ -228,6 +229,9 @@ final class CheckpointReceiver {
     }
 
     void suspend() throws IOException {
+        if (download != null) {
+            download.end();
+        }
         beginning = null;
         download = null;
         matcher = null;

@@ -23,6 +23,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +40,7 @@ public final class CheckpointStrategy extends StreamStrategy implements Expiring
     private final CheckpointReceiver receiver;
     private final @Nullable PartialSnapshot interrupted;
     private final boolean hadFiles;
+    private volatile Executor background = Runnable::run;
 
     /** Reads the state machine's checkpoint directory, and changes nothing. */
     public CheckpointStrategy(GroupId group, SnapshotStore store, CheckpointStateMachine machine)
@@ -199,6 +202,18 @@ public final class CheckpointStrategy extends StreamStrategy implements Expiring
         }
     }
 
+    @Override
+    public void syncDownloadsOn(Executor loop) {
+        background =
+                sync -> {
+                    try {
+                        loop.execute(sync);
+                    } catch (RejectedExecutionException e) {
+                        sync.run(); // the host is closing, and the download must stay resumable
+                    }
+                };
+    }
+
     /** A checkpoint goes to another directory, and its receiver checks the space there. */
     @Override
     public Receipt receive(SnapshotId id, long offset, Payload bytes) throws IOException {
@@ -212,7 +227,7 @@ public final class CheckpointStrategy extends StreamStrategy implements Expiring
     }
 
     private Receipt unpack() throws IOException {
-        long next = receiver.advance();
+        long next = receiver.advance(background);
         return next < 0 ? new Receipt.Unfinished(this::unpack) : new Receipt.Stored(next);
     }
 

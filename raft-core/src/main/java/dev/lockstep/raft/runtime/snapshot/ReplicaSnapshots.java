@@ -94,6 +94,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private Helpers helpers() {
         if (helpers == null) {
             Executor receiving = receiveLoop::execute;
+            applied.strategy().syncDownloadsOn(writeLoop);
             DownloadAdmission download = new DownloadAdmission(memory, replica);
             CopyFinding finding = new CopyFinding(replica, view);
             SnapshotRequests requests = new SnapshotRequests(writeContext(), view, finding);

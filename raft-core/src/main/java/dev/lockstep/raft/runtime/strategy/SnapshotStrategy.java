@@ -10,6 +10,7 @@ import dev.lockstep.raft.spi.SnapshotStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -70,6 +71,9 @@ public interface SnapshotStrategy {
     Payload read(SnapshotId id, long offset, int maxBytes) throws IOException;
 
     // ---- receiving, on the receive loop ----
+
+    /** Offers a loop on which a download may sync its files while it receives further chunks. */
+    default void syncDownloadsOn(Executor loop) {}
 
     /** Begins to store a chunk. */
     Receipt receive(SnapshotId id, long offset, Payload bytes) throws IOException;

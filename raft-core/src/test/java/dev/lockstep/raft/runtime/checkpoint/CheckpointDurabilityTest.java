@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.checkpoint;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.Fsyncs;
 import dev.lockstep.raft.model.GroupId;
@@ -16,9 +17,12 @@ import dev.lockstep.raft.spi.SnapshotSection;
 import dev.lockstep.raft.spi.SnapshotStore;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.RandomAccessFile;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -128,7 +132,8 @@ class CheckpointDurabilityTest {
                                         if (receiver.needsLocalFiles()) {
                                             receiver.reuse(null);
                                         }
-                                        assertThat(receiver.advance()).isEqualTo(at + bytes);
+                                        assertThat(receiver.advance(Runnable::run))
+                                                .isEqualTo(at + bytes);
                                     }
                                 }))
                 .containsExactly(
@@ -154,5 +159,67 @@ class CheckpointDurabilityTest {
                         "sync download/part",
                         "sync download/files",
                         "sync download/files/b");
+    }
+
+    @Test
+    void progressIsNotRecordedAfterAFailedBackgroundSync() throws Throwable {
+        LargeDownload download = new LargeDownload();
+        Path part =
+                FileTrees.walk(root).stream()
+                        .filter(path -> path.getFileName().toString().startsWith("part-"))
+                        .findAny()
+                        .orElseThrow();
+        Path moved = Files.move(part, root.resolve("moved"));
+        download.background.get(0).run();
+        Files.move(moved, part);
+
+        assertThatThrownBy(download::receiveChunk).isInstanceOf(NoSuchFileException.class);
+        assertThat(Checkpoints.readRecord(root.resolve(CheckpointReceiver.DOWNLOAD))).isNull();
+    }
+
+    @Test
+    void downloadRunsTheSyncThatABusyLoopHasNotStarted() throws Throwable {
+        LargeDownload download = new LargeDownload();
+
+        assertThat(steps(download::receiveChunk))
+                .containsExactly(
+                        "write download/part",
+                        "sync download/part",
+                        "sync download/part",
+                        "write download/record",
+                        "sync download/record",
+                        "sync download");
+        assertThat(steps(download.background.get(0)::run)).isEmpty();
+    }
+
+    /** A download that has queued a sync, and records its progress with the next chunk. */
+    private final class LargeDownload {
+        final List<Runnable> background = new ArrayList<>();
+        private final CheckpointReceiver receiver =
+                new CheckpointReceiver(GROUP, store, new Checkpoints(GROUP, store, root));
+        private final Layout sent;
+        private long offset;
+
+        LargeDownload() throws IOException {
+            CapturedCheckpoint captured = capture(sender, 0);
+            try (var sparse = new RandomAccessFile(sender.resolve("files/b/c").toFile(), "rw")) {
+                sparse.setLength(160 * MIB);
+            }
+            sent = describe(captured);
+            for (int i = 0; i < 5; i++) {
+                receiveChunk();
+            }
+            assertThat(background).hasSize(1);
+        }
+
+        void receiveChunk() throws IOException {
+            try (InputStream in = new PackedStream(sent, offset, () -> {})) {
+                receiver.receive(sent.id, offset, Payload.wrap(in.readNBytes(MIB)));
+            }
+            if (receiver.needsLocalFiles()) {
+                receiver.reuse(null);
+            }
+            offset = receiver.advance(background::add);
+        }
     }
 }

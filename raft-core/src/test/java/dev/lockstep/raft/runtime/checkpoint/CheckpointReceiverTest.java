@@ -45,6 +45,6 @@ class CheckpointReceiverTest {
         var receiver = new CheckpointReceiver(group, packed, new Checkpoints(group, packed, root));
         receiver.receive(id, 0, Payload.wrap(chunk.array(), 0, chunk.position()));
         receiver.reuse(null);
-        return receiver.advance();
+        return receiver.advance(Runnable::run);
     }
 }
