@@ -49,6 +49,7 @@ class FailedStoreTest {
         final ConcurrentLinkedQueue<String> calledAgain = new ConcurrentLinkedQueue<>();
         volatile Runnable beforeApply = () -> {};
         volatile Runnable beforeSync = () -> {};
+        volatile boolean isLocked;
         volatile boolean failsToCommit;
         volatile boolean failsToSync;
         private volatile boolean failed;
@@ -64,7 +65,10 @@ class FailedStoreTest {
         }
 
         @Override
-        public List<Note> open() {
+        public List<Note> open() throws IOException {
+            if (isLocked) {
+                throw new IOException("another process holds the lock");
+            }
             return List.of();
         }
 
@@ -94,6 +98,17 @@ class FailedStoreTest {
                 await().atMost(30, TimeUnit.SECONDS)
                         .until(() -> group.status().fault(), found -> found != null);
         assertThat(fault.code()).isEqualTo(Fault.Code.STATE_MACHINE_FAILED);
+    }
+
+    @Test
+    void failedOpenNamesItsCauseWithoutAdvisingARepair() throws Exception {
+        store.isLocked = true;
+        RaftGroup group = cluster.startAlone("n1").open("own", ALONE, store);
+
+        awaitFault(group);
+        assertThat(group.status().fault().message())
+                .contains("another process holds the lock", "open the group again")
+                .doesNotContainIgnoringCase("repair");
     }
 
     /** The snapshot is queued after those of two other groups, which hold both threads. */

@@ -35,8 +35,8 @@ final class OpeningFaults {
                         + group
                         + " could not open its store: "
                         + Throwables.text(cause)
-                        + ". The replica was not started, and its log is unchanged. Repair the "
-                        + "store and open the group again.");
+                        + ". The replica was not started, and its log is unchanged. Correct that "
+                        + "error and open the group again.");
     }
 
     static Fault otherKind(ReplicaId found, GroupId group) {
