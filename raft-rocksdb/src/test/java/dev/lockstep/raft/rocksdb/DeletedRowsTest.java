@@ -1,14 +1,17 @@
 package dev.lockstep.raft.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +32,12 @@ class DeletedRowsTest {
         machine.commit(List.of());
     }
 
+    private static ConditionFactory awaitBackgroundWork() {
+        return await().pollInSameThread()
+                .pollInterval(Duration.ofMillis(5))
+                .atMost(Duration.ofSeconds(50));
+    }
+
     private long tableFiles() {
         try (Stream<Path> files = Files.list(root.resolve("db-0"))) {
             return files.filter(file -> file.toString().endsWith(".sst")).count();
@@ -45,9 +54,13 @@ class DeletedRowsTest {
                 machine.sync();
             }
 
-            while (tableFiles() > 8) { // compactions run in the background
-                fillAndDrain(machine, 1_000, 1);
-            }
+            awaitBackgroundWork()
+                    .untilAsserted(
+                            () -> {
+                                fillAndDrain(
+                                        machine, 1_000, 1); // a deletion starts the next compaction
+                                assertThat(tableFiles()).isLessThanOrEqualTo(8);
+                            });
             assertThat(machine.hasExistingData()).isFalse();
         }
     }
@@ -61,10 +74,7 @@ class DeletedRowsTest {
             machine.run(tx -> assertThat(tx.scan(QUEUE)).isEmpty());
 
             fillAndDrain(machine, 0, 1); // the next write of a row starts the flush
-            while (tableFiles() == 0 && !Thread.interrupted()) {
-                Thread.onSpinWait();
-            }
-            assertThat(tableFiles()).isPositive();
+            awaitBackgroundWork().until(() -> tableFiles() > 0);
         }
     }
 }

@@ -2,6 +2,7 @@ package dev.lockstep.raft.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.lockstep.raft.model.Payload;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
@@ -219,15 +221,18 @@ class FullVolumeTest {
         }
     }
 
-    private static void repeat(Call call) throws IOException, InterruptedException {
-        while (true) {
-            try {
-                call.run();
-                return;
-            } catch (StoreFullException e) {
-                Thread.sleep(50); // RocksDB looks for free space every 5 s
-            }
-        }
+    /** Retries while the store is full. RocksDB looks for free space every 5 s. */
+    private static void repeat(Call call) {
+        await().pollInSameThread()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(50))
+                .atMost(Duration.ofSeconds(50))
+                .ignoreException(StoreFullException.class)
+                .until(
+                        () -> {
+                            call.run();
+                            return true;
+                        });
     }
 
     private void fill(long freeBytes) throws IOException {
