@@ -11,10 +11,12 @@ import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.spi.ComparableState.Difference;
 import dev.lockstep.raft.spi.FormatChange;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.RocksDB;
 import org.slf4j.LoggerFactory;
 
 class DeclaredTablesTest {
@@ -68,6 +70,59 @@ class DeclaredTablesTest {
         class Owner {}
         var json = Table.of("json", Codec.of(Payload::of, Payload::asString), Table.STRING);
         var tables = new DeclaredTables(Owner.class, List.of(outer, json));
+        Runnable use =
+                () -> {
+                    for (int i = 0; i < 2; i++) {
+                        List.of(Table.RAW, outer, table("outer"), CONSTANT).forEach(tables::onUse);
+                        tables.onScan(outer, outer.encodeKey("{\"a\":1}"));
+                        tables.onScan(json, json.encodeKey("{\"a\":1}"));
+                    }
+                };
+        assertThat(warningsOf(use))
+                .satisfiesExactly(
+                        first -> assertThat(first).contains("'constant' without declaring it"),
+                        second -> assertThat(second).contains("'json', whose keys are JSON"));
+    }
+
+    @Test
+    void readsAndScansCauseTheWarnings() throws IOException {
+        var json = Table.of("json", Codec.of(Payload::of, Payload::asString), Table.STRING);
+        String key = "{\"a\":1}";
+        RocksDB.loadLibrary();
+        Store store = new Store(root, RocksSettings.defaults());
+        store.open();
+        try {
+            Batch batch = store.batch();
+            assertThat(warningsOf(() -> newView(batch).get(json, key)))
+                    .singleElement()
+                    .asString()
+                    .contains("without declaring it");
+            assertThat(warningsOf(() -> newView(batch).scan(json)))
+                    .singleElement()
+                    .asString()
+                    .contains("without declaring it");
+            assertThat(warningsOf(() -> newView(batch).scan(json, key, null)))
+                    .as("known from a bound")
+                    .anyMatch(warning -> warning.contains("keys are JSON"));
+            batch.put(json, json.encodeKey(key), 0, json.encodeValue("row"));
+            assertThat(warningsOf(() -> newView(batch).scan(json).forEach(row -> {})))
+                    .as("known from a row")
+                    .anyMatch(warning -> warning.contains("keys are JSON"));
+        } finally {
+            store.close();
+        }
+    }
+
+    /** Each view has an owner class of its own, because a class is warned only once. */
+    private static ReadView newView(Batch batch) {
+        Object owner =
+                Proxy.newProxyInstance(
+                        new ClassLoader() {}, new Class<?>[0], (self, method, arguments) -> null);
+        return new ReadView(
+                new DeclaredTables(owner.getClass(), List.of()), batch, batch.changes());
+    }
+
+    private static List<String> warningsOf(Runnable action) {
         Logger logger = (Logger) LoggerFactory.getLogger(RocksStateMachine.class);
         Level level = logger.getLevel();
         ListAppender<ILoggingEvent> logged = new ListAppender<>();
@@ -75,20 +130,12 @@ class DeclaredTablesTest {
         logger.addAppender(logged);
         logger.setLevel(Level.WARN);
         try {
-            for (int i = 0; i < 2; i++) {
-                List.of(Table.RAW, outer, table("outer"), CONSTANT).forEach(tables::onUse);
-                tables.onScan(outer, outer.encodeKey("{\"a\":1}"));
-                tables.onScan(json, json.encodeKey("{\"a\":1}"));
-            }
+            action.run();
         } finally {
             logger.detachAppender(logged);
             logger.setLevel(level);
         }
-        assertThat(logged.list)
-                .map(ILoggingEvent::getFormattedMessage)
-                .satisfiesExactly(
-                        first -> assertThat(first).contains("'constant' without declaring it"),
-                        second -> assertThat(second).contains("'json', whose keys are JSON"));
+        return logged.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
     }
 
     private ScriptedMachine declaring(String directory, Table<?, ?>... tables) {

@@ -2,6 +2,7 @@ package dev.lockstep.raft.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
@@ -188,6 +189,29 @@ class KeyCodecTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Table.keyOf(Text.class).encode(new Text(null)))
                 .withMessageContaining("Text.value is null");
+    }
+
+    @Test
+    void keyThatItsRecordRejectsIsUnreadableButAnErrorPassesThrough() {
+        record Checked(long value) {
+            Checked {
+                if (value == 1) {
+                    throw new IllegalStateException("rejected");
+                }
+                if (value == 2) {
+                    throw new LinkageError("missing class");
+                }
+            }
+        }
+        Codec<Checked> codec = Table.keyOf(Checked.class);
+        Codec<Whole> unchecked = Table.keyOf(Whole.class);
+
+        assertThat(codec.decode(unchecked.encode(new Whole(0)))).isEqualTo(new Checked(0));
+        assertThatThrownBy(() -> codec.decode(unchecked.encode(new Whole(1))))
+                .isInstanceOf(KeyCodec.UnreadableKeyException.class)
+                .hasMessageContaining("Checked threw java.lang.IllegalStateException: rejected");
+        assertThatThrownBy(() -> codec.decode(unchecked.encode(new Whole(2))))
+                .isInstanceOf(LinkageError.class);
     }
 
     private static All key(Random shared, int equal, Random own) {

@@ -1,20 +1,23 @@
 package dev.lockstep.raft.rocksdb;
 
 import static dev.lockstep.raft.rocksdb.ScriptedMachine.opened;
+import static dev.lockstep.raft.rocksdb.TableFiles.fileOfRows;
+import static dev.lockstep.raft.rocksdb.TableFiles.flipByte;
+import static dev.lockstep.raft.rocksdb.TableFiles.tableFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.StoreFullException;
 import java.io.IOException;
-import java.io.RandomAccessFile;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -261,10 +264,9 @@ class RocksStoreTest {
                     assertThat(files).isEqualTo(4);
                 }
             }
-            while (machine.storeReport().corruption() == null) {
-                assertThat(Thread.interrupted()).as("timed out").isFalse();
-                Thread.onSpinWait();
-            }
+            await().pollInterval(Duration.ofMillis(5))
+                    .atMost(Duration.ofSeconds(30))
+                    .until(() -> machine.storeReport().corruption() != null);
             assertThatThrownBy(() -> machine.commit(List.of()))
                     .hasMessageContaining("checksum mismatch")
                     .isNotInstanceOf(StoreFullException.class);
@@ -295,31 +297,6 @@ class RocksStoreTest {
 
     private static String mode(Path path) throws IOException {
         return PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
-    }
-
-    private static List<Path> tableFiles(Path database) throws IOException {
-        return Directories.list(database).stream()
-                .filter(file -> file.toString().endsWith(".sst"))
-                .toList();
-    }
-
-    /** A table file names its column family. */
-    private static Path fileOfRows(Path database) throws IOException {
-        for (Path file : tableFiles(database)) {
-            if (!Files.readString(file, StandardCharsets.ISO_8859_1).contains("lockstep")) {
-                return file;
-            }
-        }
-        throw new AssertionError("no rows in " + database);
-    }
-
-    private static void flipByte(Path file) throws IOException {
-        try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
-            bytes.seek(5);
-            int old = bytes.read();
-            bytes.seek(5);
-            bytes.write(old ^ 1);
-        }
     }
 
     @Test

@@ -154,7 +154,9 @@ class SelectionTest {
         assertRefused(() -> ROWS.where("a").from(1.5), "Key.time has the type java.lang.Long");
         assertRefused(() -> ROWS.where("a", null), "Key.time is null");
         assertRefused(() -> ROWS.where((Object[]) null), "null");
-        assertRefused(() -> ROWS.where("a", 1, "b", "c"), "but the selection uses 4");
+        assertRefused(
+                () -> ROWS.where("a", 1, "b", "c"),
+                "[Key.tenant, Key.time, Key.name], but the selection uses 4");
         assertRefused(() -> ROWS.where("a", 1, "b").to("c"), "but the selection uses 4");
         assertRefused(() -> ScriptedMachine.TEXT.where("a"), "Table.keyOf");
     }

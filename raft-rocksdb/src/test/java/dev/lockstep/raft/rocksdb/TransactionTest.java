@@ -119,12 +119,44 @@ class TransactionTest {
     }
 
     @Test
+    void absentRowsDifferFromPresentOnes() throws IOException {
+        try (var machine = opened(root)) {
+            machine.run(
+                    tx -> {
+                        tx.put(NUMBERS, 1L, 5L);
+                        assertThat(tx.getOrDefault(NUMBERS, 1L, 9L)).isEqualTo(5);
+                        assertThat(tx.getOrDefault(NUMBERS, 2L, 9L)).isEqualTo(9);
+                        tx.put(Payload.EMPTY, Payload.EMPTY);
+                        assertThat(tx.delete(Payload.EMPTY)).isTrue();
+                        assertThat(tx.delete(Payload.EMPTY)).isFalse();
+                    });
+        }
+    }
+
+    @Test
+    void transactionHasItsEntryAndAnEventSink() throws IOException {
+        try (var machine = opened(root)) {
+            machine.run(
+                    tx -> {
+                        assertThat(tx.entry().position().index()).isOne();
+                        assertThat(tx.events()).isNotNull();
+                    });
+        }
+    }
+
+    @Test
     void transactionAndStreamsEndWithTheCall() throws IOException {
         try (var machine = opened(root)) {
             List<Runnable> late = new ArrayList<>();
             machine.run(
                     tx -> {
-                        late.add(() -> tx.put(TEXT, "k", "v"));
+                        tx.put(
+                                TEXT, "k",
+                                "v"); // its hash is cached, so the next write reads nothing
+                        late.add(() -> tx.put(TEXT, "k", "w"));
+                        late.add(() -> tx.get(TEXT, "k"));
+                        late.add(() -> tx.delete(TEXT, "k"));
+                        late.add(() -> tx.scan(TEXT));
                         var rows = tx.scan(TEXT);
                         late.add(() -> rows.forEach(row -> {}));
                     });
