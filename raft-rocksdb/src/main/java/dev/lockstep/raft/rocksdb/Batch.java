@@ -37,10 +37,17 @@ final class Batch implements RowSource {
     private byte @Nullable [] lastKey;
     private byte @Nullable [] lastValue;
 
-    Batch(Database database, boolean hashesRows) throws IOException {
+    /** Mirrors committed rows, so this batch must be its database's only writer. */
+    private final @Nullable RowCache rowCache;
+
+    private final long cacheOwner;
+
+    Batch(Database database, RocksSettings settings) throws IOException {
         this.database = database;
         this.stored = database.latest();
-        this.hashesRows = hashesRows;
+        this.hashesRows = settings.hashesRows();
+        this.rowCache = settings.memory().rowCache();
+        this.cacheOwner = rowCache == null ? 0 : rowCache.newOwner();
         this.hash = hashesRows ? database.hash().orElseGet(() -> RowHash.ofAll(stored)) : 0;
     }
 
@@ -63,10 +70,19 @@ final class Batch implements RowSource {
     @Override
     public byte @Nullable [] get(byte[] key) {
         if (!Arrays.equals(key, lastKey)) {
-            lastValue = stored.get(key);
+            lastValue = rowCache == null ? stored.get(key) : getThrough(rowCache, key);
             lastKey = key;
         }
         return lastValue;
+    }
+
+    private byte @Nullable [] getThrough(RowCache cache, byte[] key) {
+        byte[] value = cache.get(cacheOwner, key);
+        if (value == null) {
+            value = stored.get(key);
+            cache.put(cacheOwner, key, value);
+        }
+        return value;
     }
 
     @Override
@@ -124,6 +140,11 @@ final class Batch implements RowSource {
         database.write(changes, notes, hash(), checked == null ? null : checked.unsaved());
         if (checked != null) {
             checked.unsaved().clear();
+        }
+        if (rowCache != null) {
+            for (var change : changes.entrySet()) {
+                rowCache.put(cacheOwner, change.getKey(), change.getValue().orElse(null));
+            }
         }
         emptyRanges.shrink(changes.navigableKeySet());
         changes.clear();

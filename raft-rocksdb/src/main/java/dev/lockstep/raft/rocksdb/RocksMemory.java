@@ -26,9 +26,10 @@ public final class RocksMemory {
     /** Even an empty write buffer holds its whole filter, so only this many stores get one. */
     private static final int MAX_FILTERED_STORES = 25;
 
-    private static final RocksMemory SHARED = new RocksMemory(256L << 20);
+    private static final RocksMemory SHARED = new RocksMemory(256L << 20, null);
 
     private final long bytes;
+    private final @Nullable RowCache rowCache;
     private final Set<Database> databases = ConcurrentHashMap.newKeySet();
     private final AtomicLong writtenBytes = new AtomicLong();
     private @Nullable Allocation allocation;
@@ -36,8 +37,9 @@ public final class RocksMemory {
 
     record Allocation(Cache cache, WriteBufferManager buffers) {}
 
-    private RocksMemory(long bytes) {
+    private RocksMemory(long bytes, @Nullable RowCache rowCache) {
         this.bytes = bytes;
+        this.rowCache = rowCache;
     }
 
     /** Returns the budget of all stores in this process that were given no other: 256 MiB. */
@@ -55,7 +57,31 @@ public final class RocksMemory {
             throw new IllegalArgumentException(
                     "the memory budget must be at least 8 MiB: " + bytes + " bytes");
         }
-        return new RocksMemory(bytes);
+        return new RocksMemory(bytes, null);
+    }
+
+    /**
+     * Creates a separate budget of the same size, whose stores also share a cache of rows on the
+     * heap. It holds the rows of up to about 7 KB that were last written or read by key, and serves
+     * commands and the queries that are not concurrent. Scans do not use it.
+     *
+     * @param heapBytes the size of the cache, which is allocated at once and is not part of {@link
+     *     #limitBytes}. A row takes about {@code 8 / 7 * (12 + key + value)} bytes, and at least 64
+     * @throws IllegalArgumentException if it is less than 256 KiB, or more than half of the heap
+     * @since 0.6
+     */
+    public RocksMemory withRowCache(long heapBytes) {
+        long maxBytes = Runtime.getRuntime().maxMemory() / 2;
+        if (heapBytes < RowCache.MIN_BYTES || heapBytes > maxBytes) {
+            throw new IllegalArgumentException(
+                    "the row cache must have at least 256 KiB, and at most half of the heap (%d bytes): %d bytes"
+                            .formatted(maxBytes, heapBytes));
+        }
+        return new RocksMemory(bytes, new RowCache(heapBytes));
+    }
+
+    @Nullable RowCache rowCache() {
+        return rowCache;
     }
 
     /** Returns the size of the budget. */

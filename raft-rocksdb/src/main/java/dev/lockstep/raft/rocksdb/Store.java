@@ -59,7 +59,7 @@ final class Store {
             files.databasesOtherThan(database.path()).forEach(this::discard);
             directory = files;
             active = database;
-            batch = new Batch(database, settings.hashesRows());
+            batch = new Batch(database, settings);
             return database.notes();
         } catch (IOException | RuntimeException e) {
             closeDatabases();
@@ -115,7 +115,7 @@ final class Store {
                 StoreDirectory.copy(checkpoint, target);
             }
             staged = new Database(target, settings, checkpoint == null);
-            Batch restored = new Batch(staged, settings.hashesRows());
+            Batch restored = new Batch(staged, settings);
             restored.commit(
                     staged.notes().stream().map(note -> new Note(note.key(), null)).toList());
             users.put(staged, 1);
