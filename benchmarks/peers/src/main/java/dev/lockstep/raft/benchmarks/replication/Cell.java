@@ -25,7 +25,12 @@ record Cell(Suite suite, Load load, int groups, @Nullable StoreMode store) {
             return "the adapter has no RocksDB state machine";
         }
         if (store != null && product.isRelease()) {
-            String needed = store == StoreMode.UNHASHED ? "RocksSettings" : "RocksStateMachine";
+            String needed =
+                    switch (store) {
+                        case UPDATE, PUT -> "RocksStateMachine";
+                        case UNHASHED -> "RocksSettings";
+                        case CACHED -> "RowCache";
+                    };
             if (launcher.lacksClass(product, "dev.lockstep.raft.rocksdb." + needed)) {
                 return "this commit has no " + needed;
             }
@@ -38,7 +43,8 @@ record Cell(Suite suite, Load load, int groups, @Nullable StoreMode store) {
 
     Scenario scenario() {
         if (store != null) {
-            return new Scenario(suite + "-" + (load.isRead() ? "read" : store), load.label());
+            String reads = store == StoreMode.UPDATE ? "read" : store + "-read";
+            return new Scenario(suite + "-" + (load.isRead() ? reads : store), load.label());
         }
         return new Scenario(
                 suite == Suite.GROUPS ? groups + "-groups" : suite.toString(), load.label());

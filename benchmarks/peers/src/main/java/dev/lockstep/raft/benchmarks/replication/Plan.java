@@ -148,9 +148,8 @@ final class Plan {
         };
     }
 
-    /** Only with {@link StoreMode#UPDATE} are both systems' databases tuned for reads. */
     private Stream<Cell> storeCells(StoreMode store) {
-        Stream<Load> pointReads = store == StoreMode.UPDATE ? loads(Suite.READS) : Stream.empty();
+        Stream<Load> pointReads = store.reads() ? loads(Suite.READS) : Stream.empty();
         return Stream.concat(loads(Suite.ROCKSDB), pointReads)
                 .map(load -> new Cell(Suite.ROCKSDB, load, 1, store));
     }

@@ -122,7 +122,8 @@ final class WarmCluster implements AutoCloseable {
         WarmUp brief =
                 new WarmUp(
                         List.of(Load.writes(1), Load.writes(16)),
-                        warmUp.dividedBy(SHORT_WARM_UP_DIVISOR));
+                        warmUp.dividedBy(SHORT_WARM_UP_DIVISOR),
+                        0);
         if (warmLeader == null) {
             start(brief);
         }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.benchmarks.replication;
 
+import dev.lockstep.raft.benchmarks.replication.adapter.StoreKeys;
 import dev.lockstep.raft.benchmarks.replication.load.Load;
 import dev.lockstep.raft.benchmarks.replication.load.Route;
 import java.io.IOException;
@@ -11,19 +12,28 @@ import java.util.stream.Stream;
 /**
  * Alternates between the loads that will be measured until the JIT compilers are nearly idle. Code
  * compiled for one load alone would be discarded when the next load takes another branch.
+ *
+ * @param fillingWrites the writes that fill a store first, whatever the limit. Finding a row costs
+ *     more than finding that there is none, so systems are comparable only with equal stores
  */
-record WarmUp(List<Load> loads, Duration limit) {
+record WarmUp(List<Load> loads, Duration limit, long fillingWrites) {
     private static final Duration SLICE = Duration.ofMillis(800);
     private static final Duration WINDOW = Duration.ofSeconds(6);
     private static final double IDLE_PERCENT = 6;
     private static final int HEAVY_BYTES_IN_FLIGHT = 32 * 1_024;
+
+    private static final Load FILL = Load.parse("1000x128");
 
     static WarmUp of(Collection<Cell> cells, Duration limit) {
         Stream<Load> closedLoops =
                 cells.stream().map(Cell::load).filter(load -> load.perSecond() == 0);
         boolean oneGroup = cells.stream().allMatch(cell -> cell.groups() == 1);
         Stream<Load> light = oneGroup ? Stream.of(Load.writes(16)) : Stream.empty();
-        return new WarmUp(Stream.concat(light, closedLoops).toList(), limit);
+        boolean hasStore = cells.stream().anyMatch(cell -> cell.store() != null);
+        return new WarmUp(
+                Stream.concat(light, closedLoops).toList(),
+                limit,
+                hasStore ? StoreKeys.FILLING_COMMANDS : 0);
     }
 
     /** Favors light loads, which run the per-batch code most often and add little to the logs. */
@@ -38,7 +48,18 @@ record WarmUp(List<Load> loads, Duration limit) {
         return heavy || load.isRead() ? SLICE.dividedBy(4) : SLICE;
     }
 
+    private void fill(Cluster cluster) throws IOException, InterruptedException {
+        for (long written = 0; written < fillingWrites; ) {
+            long operations = cluster.run(FILL, WINDOW.dividedBy(2)).operations();
+            if (operations == 0) {
+                throw new IOException("no write succeeded; see the leader's output.log");
+            }
+            written += operations;
+        }
+    }
+
     void run(Cluster cluster) throws IOException, InterruptedException {
+        fill(cluster);
         long startNanos = System.nanoTime();
         long windowNanos = startNanos;
         // The first call loads classes, which may discard compiled code.

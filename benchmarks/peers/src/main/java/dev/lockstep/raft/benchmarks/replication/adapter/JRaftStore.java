@@ -30,7 +30,7 @@ final class JRaftStore extends StateMachineAdapter {
     private final WriteOptions unsynced;
 
     JRaftStore(Path directory, Counter counter, StoreMode mode) throws IOException {
-        readsOldValue = mode == StoreMode.UPDATE;
+        readsOldValue = mode.reads();
         this.counter = counter;
         try {
             database = RocksDB.open(options(), directory.toString());

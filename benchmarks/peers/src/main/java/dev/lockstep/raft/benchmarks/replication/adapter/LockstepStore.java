@@ -19,13 +19,19 @@ final class LockstepStore extends RocksStateMachine<Payload, Payload, Payload> {
     private final Counter counter;
     private final boolean readsOldValue;
 
-    private LockstepStore(Path directory, Counter counter, boolean readsOldValue) {
-        super(
-                RAW,
-                directory,
-                readsOldValue ? RocksMemory.ofBytes(PEER_MEMORY_BYTES) : RocksMemory.shared());
+    private LockstepStore(Path directory, Counter counter, StoreMode mode) {
+        super(RAW, directory, memory(mode));
         this.counter = counter;
-        this.readsOldValue = readsOldValue;
+        readsOldValue = mode.reads();
+    }
+
+    private static RocksMemory memory(StoreMode mode) {
+        return switch (mode) {
+            case UPDATE -> RocksMemory.ofBytes(PEER_MEMORY_BYTES);
+            case CACHED ->
+                    RocksMemory.ofBytes(PEER_MEMORY_BYTES / 2).withRowCache(PEER_MEMORY_BYTES / 2);
+            case PUT, UNHASHED -> RocksMemory.shared();
+        };
     }
 
     /** Keeps no hash of the rows. Lockstep 0.5 lacks the setting, and never runs this. */
@@ -39,7 +45,7 @@ final class LockstepStore extends RocksStateMachine<Payload, Payload, Payload> {
     static StateMachine create(Path directory, Counter counter, StoreMode mode) {
         return mode == StoreMode.UNHASHED
                 ? new LockstepStore(directory, counter)
-                : new LockstepStore(directory, counter, mode == StoreMode.UPDATE);
+                : new LockstepStore(directory, counter, mode);
     }
 
     @Override

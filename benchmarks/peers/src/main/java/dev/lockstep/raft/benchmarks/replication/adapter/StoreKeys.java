@@ -3,8 +3,11 @@ package dev.lockstep.raft.benchmarks.replication.adapter;
 import java.nio.ByteBuffer;
 
 /** Scatters commands over the keys of a store. */
-final class StoreKeys {
+public final class StoreKeys {
     private static final int KEY_BITS = 20;
+
+    /** After this many commands, every key has been written. */
+    public static final long FILLING_COMMANDS = 1_346_269; // the next Fibonacci number
 
     private StoreKeys() {}
 

@@ -6,10 +6,17 @@ import java.util.Locale;
 public enum StoreMode {
     /** Reads the old value and writes a new one. */
     UPDATE,
+    /** Like {@link #UPDATE}, but Lockstep spends half of the same memory on a cache of rows. */
+    CACHED,
     /** Writes without reading, with each system's defaults. */
     PUT,
     /** Like {@link #PUT}, but Lockstep keeps no hash of the rows, and so looks up no old value. */
     UNHASHED;
+
+    /** Returns whether commands read, so that both systems' databases are tuned for reads. */
+    public boolean reads() {
+        return this == UPDATE || this == CACHED;
+    }
 
     @Override
     public String toString() {
