@@ -44,10 +44,8 @@ final class Corruption {
             if (Files.exists(record)) {
                 Matcher name =
                         TABLE_FILE.matcher(Files.readString(record, StandardCharsets.ISO_8859_1));
-                if (name.find()) {
-                    verify(name.group());
-                }
-                if (description == null) {
+                boolean isSettled = !name.find() || verify(name.group());
+                if (isSettled && description == null) {
                     Files.delete(record);
                 }
             }
@@ -56,14 +54,19 @@ final class Corruption {
         }
     }
 
-    /** Records the damage in a table file, if the database has one of that name. */
-    void verify(String name) {
+    /**
+     * Records the damage in a table file, if the database has one of that name. Returns whether the
+     * file is intact or gone.
+     */
+    boolean verify(String name) {
         try {
             StoreDirectory.verify(database.resolve(name));
+            return true;
         } catch (IOException e) {
             if (e.getCause() instanceof RocksDBException cause) {
                 onError(cause);
             }
+            return Files.notExists(database.resolve(name));
         }
     }
 

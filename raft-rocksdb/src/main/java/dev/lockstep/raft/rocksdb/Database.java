@@ -54,6 +54,7 @@ final class Database {
 
     private static final byte[] FLUSH_MARK = "flush-mark".getBytes(StandardCharsets.UTF_8);
     private static final String TABLE_RECORD = "table-record/";
+    private static final String LOCK_HELD = "(?s)(?!.*While open).*LOCK:.*";
     private static final int PAGE_BYTES = 256 << 10;
     private static final int ROW_OVERHEAD_BYTES = 32;
 
@@ -88,7 +89,7 @@ final class Database {
         } catch (RocksDBException e) {
             options.close();
             String advice =
-                    String.valueOf(e.getMessage()).contains("LOCK:")
+                    String.valueOf(e.getMessage()).matches(LOCK_HELD)
                             ? ". Close the state machine that uses it, or give each replica its own directory"
                             : e.getStatus() != null
                                             && e.getStatus().getCode() == Status.Code.Corruption

@@ -9,16 +9,19 @@ import java.security.SecureRandom;
  * row needs no lookup in RocksDB. It must be told of every write. Not thread-safe.
  *
  * <p>All stores of the process share one table, without a lock. A key is known by two independent
- * digests with this instance's secret seeds: one selects a bucket, and the other is its tag. A slot
+ * digests with this instance's secret seeds: one selects a window of slots, and the other is its tag. A slot
  * holds the row's hash, and that hash XOR the tag. A slot that another store has overwritten, even
- * in part, therefore matches no tag. The chance of a false match is 2<sup>-62</sup> per lookup.
+ * in part, therefore matches no tag. The chance of a false match is 2<sup>-60</sup> per lookup.
  */
 final class RowHashCache {
     /** Stands for a row that is not cached. The rare row with this hash is always looked up. */
     static final long UNKNOWN = 0;
 
-    /** Four slots of two longs, which is one cache line. */
-    private static final int BUCKET_LONGS = 8;
+    /**
+     * Sixteen slots of two longs. Windows overlap, so a half-full table keeps nearly every row.
+     * With separate windows of four slots, a seventh of the rows would compete for one.
+     */
+    private static final int WINDOW_LONGS = 32;
 
     private static final long MAX_BYTES = 64L << 20;
 
@@ -27,13 +30,13 @@ final class RowHashCache {
     /** Soft, so that the table never causes an {@link OutOfMemoryError}. */
     private final SoftReference<long[]> slots;
 
-    private final long bucketSeed;
+    private final long windowSeed;
     private final long tagSeed;
     private int writes;
 
     // The digests of the last key, which a write usually has in common with the preceding lookup.
     private byte[] digested = {};
-    private int bucket;
+    private int window;
     private long tag;
 
     RowHashCache() {
@@ -43,7 +46,7 @@ final class RowHashCache {
     RowHashCache(long[] table) {
         SecureRandom random = new SecureRandom();
         this.slots = new SoftReference<>(table);
-        this.bucketSeed = random.nextLong();
+        this.windowSeed = random.nextLong();
         this.tagSeed = random.nextLong();
     }
 
@@ -53,7 +56,7 @@ final class RowHashCache {
             Runtime heap = Runtime.getRuntime();
             long freeBytes = heap.maxMemory() - heap.totalMemory() + heap.freeMemory();
             long bytes = Math.min(MAX_BYTES, Math.min(heap.maxMemory() / 16, freeBytes / 4));
-            table = new long[Math.max(BUCKET_LONGS, (int) (bytes / Long.BYTES))];
+            table = new long[Math.max(WINDOW_LONGS, (int) (bytes / Long.BYTES))];
             shared = new SoftReference<>(table);
         }
         return table;
@@ -65,8 +68,8 @@ final class RowHashCache {
         if (table == null) {
             return UNKNOWN;
         }
-        digest(key, table.length / BUCKET_LONGS);
-        for (int slot = bucket; slot < bucket + BUCKET_LONGS; slot += 2) {
+        digest(key, table.length);
+        for (int slot = window; slot < window + WINDOW_LONGS; slot += 2) {
             long hash = table[slot];
             if ((hash ^ table[slot + 1]) == tag) {
                 return hash;
@@ -81,27 +84,27 @@ final class RowHashCache {
         if (table == null) {
             return;
         }
-        digest(key, table.length / BUCKET_LONGS);
+        digest(key, table.length);
         int chosen = -1;
-        for (int slot = bucket; slot < bucket + BUCKET_LONGS; slot += 2) {
+        for (int slot = window; slot < window + WINDOW_LONGS; slot += 2) {
             long old = table[slot];
             if ((old ^ table[slot + 1]) == tag) {
                 chosen = slot;
                 break;
             }
-            chosen = old == UNKNOWN ? slot : chosen;
+            chosen = old == UNKNOWN && chosen < 0 ? slot : chosen;
         }
-        chosen = chosen >= 0 ? chosen : bucket + (writes++ * 2 & BUCKET_LONGS - 1);
+        chosen = chosen >= 0 ? chosen : window + (writes++ * 2 & WINDOW_LONGS - 1);
         table[chosen] = hash;
         table[chosen + 1] = hash ^ tag;
     }
 
     @SuppressWarnings("ReferenceEquality") // an encoded key is never modified
-    private void digest(byte[] key, int buckets) {
+    private void digest(byte[] key, int tableLongs) {
         if (key == digested) {
             return;
         }
-        long first = RowHash.mix(bucketSeed + key.length);
+        long first = RowHash.mix(windowSeed + key.length);
         long second = RowHash.mix(tagSeed + key.length);
         ByteBuffer bytes = ByteBuffer.wrap(key);
         while (bytes.hasRemaining()) {
@@ -110,7 +113,7 @@ final class RowHashCache {
             second = RowHash.mix(second + word);
         }
         digested = key;
-        bucket = Math.floorMod(first, buckets) * BUCKET_LONGS;
+        window = Math.floorMod(first, (tableLongs - WINDOW_LONGS) / 2 + 1) * 2;
         tag = second;
     }
 }

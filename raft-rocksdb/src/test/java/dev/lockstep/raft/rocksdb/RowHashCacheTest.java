@@ -20,7 +20,7 @@ class RowHashCacheTest {
 
     @Test
     void keepsTheLatestHashOfEachKeyThatFits() {
-        RowHashCache cache = new RowHashCache(new long[8]);
+        RowHashCache cache = new RowHashCache(new long[32]);
         for (int round = 1; round <= 3; round++) {
             for (int i = 0; i < 4; i++) {
                 cache.put(key(i), 10L * round + i);
@@ -32,8 +32,17 @@ class RowHashCacheTest {
     }
 
     @Test
+    void halfFullTableKeepsNearlyEveryRow() {
+        RowHashCache cache = new RowHashCache(new long[4 * 20_000]);
+        IntStream.range(0, 20_000).forEach(i -> cache.put(key(i), i + 1));
+
+        assertThat(IntStream.range(0, 20_000).filter(i -> cache.get(key(i)) != i + 1))
+                .hasSizeLessThan(100);
+    }
+
+    @Test
     void storesThatRaceForOneTableNeverGetAWrongHash() {
-        long[] table = new long[32];
+        long[] table = new long[48];
         IntStream.range(0, 4)
                 .parallel()
                 .forEach(
