@@ -19,11 +19,13 @@ import dev.lockstep.raft.spi.Transport;
 import dev.lockstep.raft.spi.Workers;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +38,7 @@ public abstract class HostOperations {
     final HostRuntime runtime;
     final Workers workers;
     final List<HostExtension> extensions;
+    final Map<String, GroupManager> managers = new ConcurrentSkipListMap<>();
 
     HostOperations(HostRuntime runtime, Workers workers, List<HostExtension> extensions) {
         this.runtime = runtime;
@@ -139,8 +142,30 @@ public abstract class HostOperations {
      * @param required tests, by group name, whether a group must be ready
      */
     public HostHealth health(long maxUnapplied, Predicate<String> required) {
-        return HostHealth.of(
-                runtime.inspector().health(maxUnapplied, group -> required.test(group.name())));
+        HostHealth health =
+                HostHealth.of(
+                        runtime.inspector()
+                                .health(
+                                        maxUnapplied,
+                                        group -> required.test(group.name()),
+                                        this::isOptional));
+        List<String> notReady = new ArrayList<>(health.notReady());
+        for (GroupManager manager : managers.values()) {
+            String reason = manager.notReady();
+            if (reason != null) {
+                notReady.add(reason);
+            }
+        }
+        return new HostHealth(health.notLive(), notReady, health.pending());
+    }
+
+    private boolean isOptional(GroupId group) {
+        for (GroupManager manager : managers.values()) {
+            if (manager.isOptional(group.name())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /**
@@ -281,6 +306,15 @@ public abstract class HostOperations {
                 .map(type::cast)
                 .findFirst()
                 .orElse(null);
+    }
+
+    /**
+     * Returns the {@linkplain RaftHost#manage attached managers} of a type, sorted by name.
+     *
+     * @since 0.6
+     */
+    public <T extends GroupManager> List<T> managers(Class<T> type) {
+        return managers.values().stream().filter(type::isInstance).map(type::cast).toList();
     }
 
     /**

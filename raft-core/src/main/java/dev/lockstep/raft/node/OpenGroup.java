@@ -74,6 +74,12 @@ final class OpenGroup implements RaftGroup {
     }
 
     @Override
+    public Optional<ReplicaId> localReplica() {
+        return Optional.ofNullable(handle.lifecycle().openReplica())
+                .map(replica -> replica.core().self());
+    }
+
+    @Override
     public Optional<UUID> history() {
         return Optional.ofNullable(handle.view().history());
     }

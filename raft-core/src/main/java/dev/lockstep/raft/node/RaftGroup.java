@@ -8,11 +8,13 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.QuotaUse;
+import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -204,6 +206,17 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      */
     default boolean isRemoved() {
         return false;
+    }
+
+    /**
+     * Returns the ID under which this replica appears in {@link #members} if it is a member. Does
+     * not block.
+     *
+     * @return an empty value while the replica is opening, has failed to open, or is closed
+     * @since 0.6
+     */
+    default Optional<ReplicaId> localReplica() {
+        return Optional.empty();
     }
 
     /**

@@ -12,6 +12,7 @@ import dev.lockstep.raft.runtime.HostRuntime;
 import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.loop.JdkCaches;
 import dev.lockstep.raft.runtime.opening.HostGroups;
+import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.PeerResolver;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.StateMachine;
@@ -232,6 +233,38 @@ public final class RaftHost extends HostOperations implements AutoCloseable {
     }
 
     /**
+     * Attaches a manager of groups, which stops and closes with this host.
+     *
+     * @param name identifies the manager, and is part of its thread's name
+     * @throws IllegalStateException if the name is in use, this host is closed, or the cluster has
+     *     {@linkplain HostSettings#witnesses listed witnesses}, which take part in every group
+     * @since 0.6
+     */
+    public ManagedGroups manage(String name, GroupManager manager) {
+        if (!runtime.witnesses().listed().isEmpty()) {
+            throw new IllegalStateException(
+                    name
+                            + " was not started: it chooses the members of its groups, but the"
+                            + " listed witnesses "
+                            + runtime.witnesses().listed()
+                            + " take part in every group. Use a cluster without listed witnesses");
+        }
+        synchronized (shutdown) {
+            if (shutdown.hasBegun() || managers.containsKey(name)) {
+                throw new IllegalStateException(
+                        shutdown.hasBegun()
+                                ? "this host is closed"
+                                : name + " already runs on this host");
+            }
+            EventLoop loop = runtime.failStop().observe(workers.loop(name));
+            shutdown.add(loop::close, manager::close);
+            shutdown.add(manager::stop, () -> {});
+            managers.put(name, manager);
+            return new ManagedGroups(this, loop);
+        }
+    }
+
+    /**
      * Calls {@link #close(Duration)} with a timeout of 20 seconds. Lockstep installs no shutdown
      * hook, so call this method from your own to shut down cleanly on a signal.
      */
@@ -259,13 +292,13 @@ public final class RaftHost extends HostOperations implements AutoCloseable {
         JdkCaches.evictRecordTypes(); // or they could keep this library's class loader
     }
 
-    private RaftGroup groupOf(GroupHandle handle) {
+    RaftGroup groupOf(GroupHandle handle) {
         return workers.decorate(
                 RaftGroup.class, new OpenGroup(handle, runtime.identity(), runtime.attributes()));
     }
 
     /** Returns the groups for the application to open, which it may not on a listed witness. */
-    private HostGroups ownGroups() {
+    HostGroups ownGroups() {
         if (runtime.witnesses().isWitness()) {
             throw new IllegalStateException(
                     identity().node()

@@ -21,8 +21,15 @@ public final class ExtensionShutdown {
         started.add(0, new Steps(stop, close));
     }
 
+    public boolean hasBegun() {
+        return closing.get();
+    }
+
     public void close(HostRuntime runtime, Duration timeout) throws IOException {
-        List<Steps> running = closing.getAndSet(true) ? List.of() : started;
+        List<Steps> running;
+        synchronized (this) { // a caller that holds this lock can add steps after hasBegun
+            running = closing.getAndSet(true) ? List.of() : started;
+        }
         running.forEach(steps -> guarded(steps.stop()));
         try {
             runtime.close(timeout);

@@ -156,8 +156,10 @@ public final class HostInspector {
      *
      * @param maxUnapplied the most committed entries that a ready replica may have left to apply
      * @param needed selects the groups that must be ready
+     * @param optional selects those among them that need not be, but show that the host serves
      */
-    public Health health(long maxUnapplied, Predicate<GroupId> needed) {
+    public Health health(
+            long maxUnapplied, Predicate<GroupId> needed, Predicate<GroupId> optional) {
         HostFailure failure = failStop.failure();
         if (failure != null) {
             List<String> failed = List.of(failure.fault().toString());
@@ -201,6 +203,7 @@ public final class HostInspector {
             }
             boolean counts =
                     needed.test(group.group())
+                            && !optional.test(group.group())
                             && !scope.isUninvolved(group)
                             && !scope.isMoving(group);
             String cause = counts ? notReady(group, maxUnapplied) : null;

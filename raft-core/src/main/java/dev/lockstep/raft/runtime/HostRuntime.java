@@ -402,6 +402,10 @@ public final class HostRuntime {
         return attributes;
     }
 
+    public Clock clock() {
+        return clock;
+    }
+
     public RaftMetrics metrics() {
         return metrics;
     }

@@ -67,6 +67,7 @@ public final class LeaderBalancer {
         this.self = self;
         this.loop = loop;
         this.groups = new ArrayList<>(groups);
+        this.groups.removeIf(group -> group.context().isManaged());
         this.groups.sort(Comparator.comparing(GroupHandle::group));
         this.callbacks = callbacks;
         this.future = new PendingCall<LeaderBalance>(callbacks, loop).future();

@@ -203,8 +203,26 @@ public final class HostGroups {
         return open(group, founders, FounderSource.CONFIGURED, machine);
     }
 
+    /** Opens a replica whose members a manager decides. Only its founders must be peers. */
+    public GroupHandle openManaged(GroupId group, List<NodeId> named, StateMachine machine) {
+        List<NodeId> founders =
+                named.isEmpty() || named.contains(store.identity().node())
+                        ? checkedFounders(group, named)
+                        : List.copyOf(named);
+        return start(group, founders, FounderSource.CONFIGURED, machine, true);
+    }
+
+    /** Returns the host's options in effect. */
+    public RaftOptions hostOptions() {
+        return options.host();
+    }
+
     private GroupHandle open(
             GroupId group, List<NodeId> named, FounderSource source, StateMachine machine) {
+        return start(group, checkedFounders(group, named), source, machine, false);
+    }
+
+    private List<NodeId> checkedFounders(GroupId group, List<NodeId> named) {
         // A host that is not a founder never bootstraps, so it needs no founder that has left.
         List<NodeId> founders =
                 named.contains(store.identity().node())
@@ -228,7 +246,16 @@ public final class HostGroups {
                         nodes);
             }
         }
-        List<NodeId> voters = shared(options.initialVoters(group, founders));
+        return founders;
+    }
+
+    private GroupHandle start(
+            GroupId group,
+            List<NodeId> founders,
+            FounderSource source,
+            StateMachine machine,
+            boolean managed) {
+        List<NodeId> voters = shared(managed ? founders : options.initialVoters(group, founders));
         RaftOptions groupOptions = options.of(group);
         CommandSchema schema = machine.commandSchema();
         String description = schema == null ? "" : schema.description();
@@ -270,6 +297,7 @@ public final class HostGroups {
                             callbacks,
                             machine instanceof KeepAliveMachine,
                             random.nextLong() >>> 1);
+            context.setManaged(managed);
             handle =
                     new GroupHandle(
                             context,
@@ -303,7 +331,7 @@ public final class HostGroups {
             first.metrics().storeAttached(group, storeMetrics);
         }
         NodeId self = store.identity().node();
-        if (options.isStandby(self)) {
+        if (!managed && options.isStandby(self)) {
             new GroupJoiner(handle, self, MembershipChange.Action.ADD_LEARNER).requestIfEmpty();
         }
         newGroups.opened(

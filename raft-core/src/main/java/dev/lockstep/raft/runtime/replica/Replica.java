@@ -241,7 +241,7 @@ public final class Replica implements GroupTurn.Owner {
         writes = new ReplicaLogWrites(group, driver, messages, turn);
         hashWith(machine.stateHasher(), snapshotLoop);
         applier.compareOnOpen(options.compareStateOnOpen());
-        AutopilotRules rules = host.autopilot();
+        AutopilotRules rules = context.isManaged() ? null : host.autopilot();
         AutopilotPolicy autopilot =
                 rules == null
                         ? null

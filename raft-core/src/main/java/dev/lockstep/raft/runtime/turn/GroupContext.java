@@ -38,6 +38,7 @@ public final class GroupContext implements PendingCall.Group, OptionsSource {
     private volatile RaftOptions options;
     private volatile @Nullable NotDone refusal;
     private volatile boolean closing;
+    private volatile boolean managed;
 
     @SuppressWarnings("unused") // read through LAST_ID
     private volatile long lastId;
@@ -65,6 +66,15 @@ public final class GroupContext implements PendingCall.Group, OptionsSource {
         this.callbacks = callbacks;
         this.appliesKeepAlives = appliesKeepAlives;
         this.lastId = firstId;
+    }
+
+    /** Returns whether a manager decides the group's members and leader. */
+    public boolean isManaged() {
+        return managed;
+    }
+
+    public void setManaged(boolean value) {
+        managed = value;
     }
 
     @Override

@@ -71,6 +71,10 @@ public final class WitnessGroups {
         this.names = names;
     }
 
+    public List<NodeId> listed() {
+        return listed.nodes();
+    }
+
     /** Returns whether this host is a configured witness. */
     public boolean isWitness() {
         return isWitness;

@@ -1,0 +1,30 @@
+package dev.lockstep.raft.node;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A service that opens groups on a host and decides their members, as {@code raft-shards} does.
+ * Attach it with {@link RaftHost#manage}. Its methods are called on any thread.
+ *
+ * @since 0.6
+ */
+public interface GroupManager {
+    /**
+     * Returns why the host is not ready although its open groups may be, or {@code null} (the
+     * default). Must not block.
+     */
+    default @Nullable String notReady() {
+        return null;
+    }
+
+    /** Returns whether a group is exempt from the host's readiness. Must not block. */
+    default boolean isOptional(String group) {
+        return false;
+    }
+
+    /** Stops the manager's work before the host closes. Must not wait for the host. */
+    default void stop() {}
+
+    /** Releases what remains, such as state machines, as {@link RaftHost#close} returns. */
+    default void close() {}
+}

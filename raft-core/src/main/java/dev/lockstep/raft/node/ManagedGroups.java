@@ -1,0 +1,82 @@
+package dev.lockstep.raft.node;
+
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.runtime.group.GroupHandle;
+import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.EventLoop;
+import dev.lockstep.raft.spi.StateMachine;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A {@link GroupManager}'s access to its host. The autopilot, {@link HostSettings#sharedMembership}
+ * and {@link RaftHost#balanceLeaders} ignore the groups that are opened here. A manager that uses
+ * no other thread or clock also runs in a simulated cluster. Thread-safe.
+ *
+ * @since 0.6
+ */
+public final class ManagedGroups {
+    private final RaftHost host;
+    private final EventLoop loop;
+
+    ManagedGroups(RaftHost host, EventLoop loop) {
+        this.host = host;
+        this.loop = loop;
+    }
+
+    /** Returns the manager's own loop, whose tasks may block. It closes before the host. */
+    public EventLoop loop() {
+        return loop;
+    }
+
+    /** Returns the host's clock. */
+    public Clock clock() {
+        return host.runtime.clock();
+    }
+
+    /** Returns the host's election timeout. */
+    public Duration electionTimeout() {
+        return host.runtime.groups().hostOptions().electionTimeout();
+    }
+
+    /** Returns the peers to which messages can be sent, sorted. */
+    public List<NodeId> connectedPeers() {
+        return host.runtime.inspector().connectedPeers();
+    }
+
+    /**
+     * Opens a replica like {@link RaftHost#open(String, List, StateMachine)}. If this host is not
+     * among the initial voters, it never bootstraps the group, and they need not be its peers.
+     */
+    public RaftGroup open(String group, List<NodeId> initialVoters, StateMachine machine) {
+        GroupId id = GroupId.of(group);
+        return host.runtime
+                .failStop()
+                .call(() -> host.groupOf(host.ownGroups().openManaged(id, initialVoters, machine)));
+    }
+
+    /**
+     * Transfers a leadership under the rules of {@link RaftHost#balanceLeaders}: only to a healthy
+     * voter of the same election priority that is not drained.
+     *
+     * @return a future that completes as that of {@link RaftGroup#transferLeadership}
+     */
+    public CompletableFuture<NodeId> offerLeadership(String group, NodeId target) {
+        GroupHandle handle = host.runtime.groups().group(GroupId.of(group));
+        return handle == null
+                ? CompletableFuture.failedFuture(
+                        new NotDone(NotDone.Reason.CLOSED, "group " + group + " is not open"))
+                : host.call(() -> handle.operator().transferIfEligible(target));
+    }
+
+    /**
+     * Returns the form of a future to hand to the application. In a simulated cluster, waiting for
+     * it advances time.
+     */
+    public <T> CompletableFuture<T> expose(CompletableFuture<T> future) {
+        return host.workers.call(future::copy);
+    }
+}
