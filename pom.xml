@@ -38,6 +38,7 @@
         <module>raft-client</module>
         <module>raft-metrics-micrometer</module>
         <module>raft-coordination</module>
+        <module>raft-shards</module>
         <module>raft-jackson</module>
         <module>raft-rocksdb</module>
         <module>raft-admin</module>

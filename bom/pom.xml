@@ -96,6 +96,11 @@
             </dependency>
             <dependency>
                 <groupId>dev.lockstep</groupId>
+                <artifactId>raft-shards</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>dev.lockstep</groupId>
                 <artifactId>raft-spring-boot-starter</artifactId>
                 <version>${project.version}</version>
             </dependency>

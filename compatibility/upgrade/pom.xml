@@ -84,6 +84,11 @@
             <scope>test</scope>
         </dependency>
         <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-shards</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
             <!-- Only its API is compared, so the servers under test need not load Spring. -->
             <groupId>dev.lockstep</groupId>
             <artifactId>raft-spring-boot-starter</artifactId>

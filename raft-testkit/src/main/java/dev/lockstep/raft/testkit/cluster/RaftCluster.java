@@ -1,7 +1,9 @@
 package dev.lockstep.raft.testkit.cluster;
 
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.DurableStateMachine;
@@ -11,8 +13,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -188,6 +192,29 @@ public final class RaftCluster implements AutoCloseable {
             throw new IllegalStateException(node + " is down; start it first");
         }
         return host;
+    }
+
+    /**
+     * Returns a running replica of a group that the application has opened itself: the leader if
+     * there is one. As {@code cluster::client}, it stands in for a remote client, as for a shard
+     * set. Unlike a remote client's, its calls and sessions fail if that replica closes.
+     *
+     * @throws NotDone if no running node has the group open
+     * @since 0.6
+     */
+    public RaftGroup client(String group) {
+        return hosts.values().stream()
+                .map(host -> host.group(group))
+                .filter(Objects::nonNull)
+                .max(
+                        Comparator.comparing((RaftGroup each) -> each.status().leader() != null)
+                                .thenComparingLong(each -> each.status().term())
+                                .thenComparing(each -> each.status().role() == Role.LEADER))
+                .orElseThrow(
+                        () ->
+                                new NotDone(
+                                        NotDone.Reason.NO_LEADER,
+                                        "group " + group + " is open on no running node"));
     }
 
     /**

@@ -1,0 +1,49 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+    <modelVersion>4.0.0</modelVersion>
+
+    <parent>
+        <groupId>dev.lockstep</groupId>
+        <artifactId>lockstep-parent</artifactId>
+        <version>0.6.0-SNAPSHOT</version>
+    </parent>
+
+    <artifactId>raft-shards</artifactId>
+
+    <name>Lockstep Raft shards</name>
+    <description>A fixed number of groups on a changing set of hosts, called by key.</description>
+
+    <properties>
+        <!-- The tests are short: starting more JVMs would cost more than it saves. -->
+        <lockstep.forks>1</lockstep.forks>
+    </properties>
+
+    <dependencies>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-core</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-client</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-storage-tools</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-testkit</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-rocksdb</artifactId>
+            <scope>test</scope>
+        </dependency>
+    </dependencies>
+</project>

@@ -1,0 +1,65 @@
+package dev.lockstep.raft.shards;
+
+import java.util.Objects;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a host tells the others about its part in a set, as a host attribute.
+ *
+ * @param disk the incarnation of the host's data directory
+ * @param hasData whether the host knows that the set has been created
+ * @param directory the incarnation of its replica of the directory, or null if none runs
+ * @param shard the shard that it offers to receive, or -1
+ * @param replica the incarnation of its replica of that shard, or null
+ */
+record Advertisement(
+        int count,
+        int replicas,
+        UUID disk,
+        boolean hasData,
+        @Nullable UUID directory,
+        int shard,
+        @Nullable UUID replica) {
+    private static final String NONE = "-";
+
+    String encode() {
+        return String.join(
+                " ",
+                Integer.toString(count),
+                Integer.toString(replicas),
+                disk.toString(),
+                hasData ? "1" : "0",
+                Objects.toString(directory, NONE),
+                Integer.toString(shard),
+                Objects.toString(replica, NONE));
+    }
+
+    /** Returns null for a missing or malformed attribute. Further fields are ignored. */
+    static @Nullable Advertisement decode(@Nullable String text) {
+        String[] fields = text == null ? new String[0] : text.split(" ", -1);
+        try {
+            return fields.length < 7
+                    ? null
+                    : new Advertisement(
+                            Integer.parseInt(fields[0]),
+                            Integer.parseInt(fields[1]),
+                            UUID.fromString(fields[2]),
+                            fields[3].equals("1"),
+                            optional(fields[4]),
+                            Integer.parseInt(fields[5]),
+                            optional(fields[6]));
+        } catch (IllegalArgumentException e) {
+            return null;
+        }
+    }
+
+    private static @Nullable UUID optional(String field) {
+        return field.equals(NONE) ? null : UUID.fromString(field);
+    }
+
+    /** Returns the replica that this host has ready for a shard, or for the directory as -1. */
+    @Nullable UUID offerFor(int number) {
+        return number < 0 ? directory : number == shard ? replica : null;
+    }
+}

@@ -1,0 +1,107 @@
+package dev.lockstep.raft.shards;
+
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Payload;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/** Checks, plans and sets host lists. Thread-safe. */
+final class HostLists {
+    private final ShardNames names;
+    private final Directory directory;
+    private final Supplier<HostView> hosts;
+    private final Executor planner;
+
+    private record Planned(Layout layout, ShardPlan plan) {}
+
+    HostLists(ShardNames names, Directory directory, Supplier<HostView> hosts, Executor planner) {
+        this.names = names;
+        this.directory = directory;
+        this.hosts = hosts;
+        this.planner = planner;
+    }
+
+    CompletableFuture<ShardPlan> plan(List<NodeId> nodes) {
+        return planned(nodes).thenApply(Planned::plan);
+    }
+
+    CompletableFuture<ShardPlan> set(List<NodeId> nodes) {
+        return planned(nodes)
+                .thenCompose(
+                        planned ->
+                                directory
+                                        .propose(DirectoryFormat.setLayout(planned.layout()))
+                                        .thenCompose(result -> finish(nodes, planned, result)));
+    }
+
+    /** The read makes the local status show the new list. If it fails, the list is still set. */
+    private CompletableFuture<ShardPlan> finish(
+            List<NodeId> nodes, Planned planned, Payload result) {
+        return result.equals(DirectoryMachine.APPLIED)
+                ? directory.group().read(Payload.EMPTY).handle((count, cause) -> planned.plan())
+                : set(nodes); // another list came first
+    }
+
+    private CompletableFuture<Planned> planned(List<NodeId> nodes) {
+        return directory
+                .group()
+                .read(Payload.EMPTY)
+                .thenApplyAsync(count -> compute(nodes), planner);
+    }
+
+    private Planned compute(List<NodeId> nodes) {
+        DirectoryState state = directory.state();
+        Configuration members = directory.group().members();
+        UUID history = directory.group().history().orElse(null);
+        if (state == null || members == null || history == null) {
+            throw refused("the set has not been created yet");
+        }
+        if (state.count() != names.count()) {
+            throw refused(names.otherCount(state.count()));
+        }
+        Layout old = state.layout();
+        boolean staysOnOneHost = nodes.size() == 1 && old.hosts().size() == 1;
+        if (nodes.size() < old.replicas() && !staysOnOneHost) {
+            throw refused(
+                    "each shard has %d replicas, which need as many hosts, but the list has only %s"
+                            .formatted(old.replicas(), nodes));
+        }
+        HostView view = hosts.get();
+        List<Layout.Host> listed = new ArrayList<>();
+        for (NodeId node : nodes) {
+            Layout.Host running = view.describe(node);
+            Layout.Host known =
+                    running != null || directory.isRestored(state) ? running : old.host(node);
+            if (known == null) {
+                throw refused(unknown(node, view));
+            }
+            listed.add(known);
+        }
+        Layout next = Planner.next(state, Nodes.of(members.membership().voters()), listed, history);
+        return new Planned(next, Planner.describe(names, state, next));
+    }
+
+    private String unknown(NodeId node, HostView view) {
+        Advertisement theirs = view.advertised(node);
+        if (theirs != null) {
+            return "host %s is configured for %d shards, not %d"
+                    .formatted(node, theirs.count(), names.count());
+        }
+        return view.connected().contains(node)
+                ? "host " + node + " does not run this shard set. Start the set there first"
+                : "host %s is unknown or down; the connected hosts are %s. Start it first, with all hosts among its peers"
+                        .formatted(node, view.connected());
+    }
+
+    private NotDone refused(String cause) {
+        return new NotDone(
+                NotDone.Reason.REFUSED,
+                "the hosts of '" + names.set() + "' were not changed: " + cause);
+    }
+}

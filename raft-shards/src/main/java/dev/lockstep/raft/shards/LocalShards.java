@@ -1,0 +1,256 @@
+package dev.lockstep.raft.shards;
+
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.StateMachine;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Opens and deletes this host's replicas. Only the loop changes them; any thread may look. */
+final class LocalShards {
+    private static final Logger LOG = LoggerFactory.getLogger(LocalShards.class);
+
+    /** The election timeouts before a failed opening or deletion is tried again. */
+    private static final int RETRY_TIMEOUTS = 5;
+
+    private final RaftHost host;
+    private final ShardNames names;
+    private final ShardStores stores;
+    private final ControlLoop loop;
+    private final NodeId self;
+    private final Map<Integer, LocalShard> open = new ConcurrentSkipListMap<>();
+
+    /** The shards that have a log here, but are not open. */
+    private final Set<Integer> stored = new TreeSet<>();
+
+    /** The shards that have files here, but no log. */
+    private final Set<Integer> orphans = new TreeSet<>();
+
+    private final Map<Integer, Failure> failures = new ConcurrentSkipListMap<>();
+
+    private record Failure(String message, long retryNanos) {}
+
+    private interface Action {
+        void run() throws IOException;
+    }
+
+    LocalShards(RaftHost host, ShardNames names, ShardStores stores, ControlLoop loop) {
+        this.host = host;
+        this.names = names;
+        this.stores = stores;
+        this.loop = loop;
+        this.self = loop.self();
+    }
+
+    /** Opens the stored shards, which needs no directory. */
+    void openStored(Set<Integer> logs, Set<Integer> files) throws IOException {
+        for (int shard : logs) {
+            reopen(shard);
+        }
+        files.stream().filter(shard -> !logs.contains(shard)).forEach(orphans::add);
+    }
+
+    Collection<LocalShard> all() {
+        return open.values();
+    }
+
+    @Nullable LocalShard get(int shard) {
+        return open.get(shard);
+    }
+
+    List<String> failures() {
+        return failures.values().stream().map(Failure::message).toList();
+    }
+
+    /** Opens and deletes replicas. The state is null unless the directory is current. */
+    void reconcile(@Nullable DirectoryState state, HostView hosts) {
+        for (int shard : List.copyOf(stored)) {
+            attempt(shard, "opened", () -> reopen(shard));
+        }
+        for (int shard : List.copyOf(orphans)) {
+            if (stores.isMarked(names.group(shard)) || isUnneeded(shard, state, hosts)) {
+                attempt(shard, "deleted", () -> deleteFiles(shard));
+            }
+        }
+        for (LocalShard local : open.values()) {
+            if (!local.leaving) {
+                review(local, state);
+            }
+        }
+        if (state != null) {
+            for (int shard = 0; shard < state.count(); shard++) {
+                openIfExpected(shard, state, hosts);
+            }
+            failures.keySet().removeIf(shard -> isSettled(shard, state));
+        }
+    }
+
+    private boolean isSettled(int shard, DirectoryState state) {
+        return !stored.contains(shard)
+                && !orphans.contains(shard)
+                && !open.containsKey(shard)
+                && !state.wanted(shard).contains(self)
+                && state.report(shard) != null;
+    }
+
+    /** Files without a log are kept until the shard has all of its voters elsewhere. */
+    private boolean isUnneeded(int shard, @Nullable DirectoryState state, HostView hosts) {
+        Report report = state == null ? null : state.report(shard);
+        return state != null
+                && report != null
+                && report.conformsTo(state.layout())
+                && !report.lists(self)
+                && report.voters().stream().allMatch(v -> hosts.isAdmitted(v, state.layout()));
+    }
+
+    private void review(LocalShard local, @Nullable DirectoryState state) {
+        Report report = state == null ? null : state.report(local.number);
+        if (local.stopped.isDone()) { // the application has closed the group
+            if (!local.stopped.isCompletedExceptionally()) {
+                local.closeMachine();
+                forget(local, true);
+            }
+        } else if (state == null || !state.wanted(local.number).contains(self)) {
+            boolean halted = local.group.status().role() == Role.HALTED;
+            if (local.group.isRemoved() || (report != null && local.isOmittedBy(report))) {
+                attempt(local.number, "deleted", () -> delete(local, halted));
+            }
+        }
+    }
+
+    private void openIfExpected(int shard, DirectoryState state, HostView hosts) {
+        if (!state.voters(shard).contains(self) || open.containsKey(shard)) {
+            return;
+        }
+        if (state.report(shard) != null) {
+            if (state.wanted(shard).contains(self)) { // lost; the host is not ready without it
+                receive(shard, state);
+            }
+        } else if (mayFound(shard, state, hosts)) {
+            attempt(
+                    shard,
+                    "opened",
+                    () -> open(shard, state.founders(shard), LocalShard.Origin.FOUNDER));
+        }
+    }
+
+    /**
+     * A shard may have run before its first report. Bootstrap needs every founder, and one that has
+     * kept its disk since the set's creation remembers whether the shard exists.
+     */
+    private static boolean mayFound(int shard, DirectoryState state, HostView hosts) {
+        return state.founders(shard).stream()
+                .anyMatch(founder -> hosts.isAdmitted(founder, state.founding()));
+    }
+
+    /** Opens a replica that waits to be added, and never bootstraps the shard. */
+    void receive(int shard, DirectoryState state) {
+        List<NodeId> sources = Nodes.without(state.voters(shard), List.of(self));
+        if (!sources.isEmpty() && !open.containsKey(shard)) {
+            attempt(shard, "opened", () -> open(shard, sources, LocalShard.Origin.RECEIVER));
+        }
+    }
+
+    private void reopen(int shard) throws IOException {
+        stores.unmark(names.group(shard));
+        open(shard, contacts(host), LocalShard.Origin.STORED);
+    }
+
+    /** Returns initial voters with which a stored replica cannot bootstrap its group again. */
+    static List<NodeId> contacts(RaftHost host) {
+        List<NodeId> others = Nodes.without(host.peers(), List.of(host.identity().node()));
+        return others.isEmpty() ? host.peers() : others;
+    }
+
+    private void open(int shard, List<NodeId> initialVoters, LocalShard.Origin origin)
+            throws IOException {
+        String name = names.group(shard);
+        if (stores.isMarked(name)) {
+            stores.delete(name);
+        }
+        StateMachine machine = stores.create(name);
+        try {
+            RaftGroup group = loop.managed().open(name, initialVoters, machine);
+            LocalShard.Origin actual = stored.remove(shard) ? LocalShard.Origin.STORED : origin;
+            open.put(shard, new LocalShard(shard, actual, group, machine, loop));
+            orphans.remove(shard);
+        } catch (RuntimeException e) {
+            LocalShard.close(machine);
+            throw e;
+        }
+    }
+
+    /** The host refuses to delete a replica that became a member again while it was closing. */
+    private void delete(LocalShard local, boolean halted) throws IOException {
+        String name = local.name();
+        stores.mark(name);
+        local.leaving = true;
+        local.group.close();
+        CompletableFuture<Void> removed =
+                local.stopped.thenComposeAsync(
+                        stopped -> {
+                            local.closeMachine();
+                            return halted ? host.removeThoughMember(name) : host.remove(name);
+                        },
+                        loop::execute);
+        loop.then(
+                removed,
+                loop::wake,
+                none -> {
+                    LOG.info("{} has left {}, and its log there was deleted", name, self);
+                    forget(local, false);
+                },
+                cause -> {
+                    fail(local.number, "deleted", cause);
+                    forget(
+                            local,
+                            host.unopened().stream().anyMatch(r -> r.group().name().equals(name)));
+                });
+    }
+
+    private void forget(LocalShard local, boolean hasLog) {
+        open.remove(local.number);
+        (hasLog ? stored : orphans).add(local.number);
+        if (!hasLog) {
+            attempt(local.number, "deleted", () -> deleteFiles(local.number));
+        }
+    }
+
+    private void deleteFiles(int shard) throws IOException {
+        stores.delete(names.group(shard));
+        orphans.remove(shard);
+    }
+
+    private void attempt(int shard, String verb, Action action) {
+        Failure last = failures.get(shard);
+        if (last == null || loop.nowNanos() - last.retryNanos() >= 0) {
+            try {
+                action.run();
+                failures.remove(shard);
+            } catch (IOException | RuntimeException e) {
+                fail(shard, verb, e);
+            }
+        }
+    }
+
+    private void fail(int shard, String verb, Throwable cause) {
+        String message =
+                names.group(shard) + " could not be " + verb + " on " + self + ": " + cause;
+        long retryNanos = loop.nowNanos() + RETRY_TIMEOUTS * loop.timeoutNanos();
+        Failure last = failures.put(shard, new Failure(message, retryNanos));
+        if (last == null || !last.message().equals(message)) {
+            LOG.warn("{}. This will be retried", message, cause);
+        }
+    }
+}

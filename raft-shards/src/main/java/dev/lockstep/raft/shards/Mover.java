@@ -1,0 +1,178 @@
+package dev.lockstep.raft.shards;
+
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.node.GroupStatus;
+import dev.lockstep.raft.node.RaftGroup;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Takes one group's steps, one at a time, while the local replica leads. Confined to the loop. */
+final class Mover {
+    private static final Logger LOG = LoggerFactory.getLogger(Mover.class);
+
+    /** Bounds the wait before leadership is offered again to a host that keeps losing it. */
+    private static final int MAX_BACKOFF_TIMEOUTS = 64;
+
+    /** Keeps a host's reports of thousands of shards within one command. */
+    private static final int MAX_DETAIL_CHARS = 300;
+
+    private final RaftGroup group;
+    private final ControlLoop loop;
+
+    /** The term, configuration index and layout version to which the outcome refers. */
+    private List<Long> subject = List.of();
+
+    private MoveRules.@Nullable Step outcome;
+    private boolean busy;
+    private boolean transferFailed;
+    private long retryNanos;
+    private long offeredNanos;
+    private long backoffNanos;
+
+    Mover(RaftGroup group, ControlLoop loop) {
+        this.group = group;
+        this.loop = loop;
+        retryNanos = loop.nowNanos();
+        offeredNanos = retryNanos;
+    }
+
+    /** Returns the configuration if this replica leads and no change is in progress. */
+    static @Nullable Configuration stable(GroupStatus status) {
+        Configuration now = status.configuration();
+        return status.role() == Role.LEADER
+                        && now != null
+                        && now.committed()
+                        && !now.membership().isJoint()
+                ? now
+                : null;
+    }
+
+    /**
+     * Starts the next step, unless one is running.
+     *
+     * @param confirmed whether a leader has already found this configuration to meet the goal
+     * @return {@code Done} or {@code Wait}, or null while the state is being examined
+     */
+    MoveRules.@Nullable Step advance(
+            long term,
+            Configuration committed,
+            MoveRules.Goal goal,
+            HostView hosts,
+            boolean confirmed) {
+        List<Long> now = List.of(term, committed.index(), goal.layout().version());
+        if (!now.equals(subject)) {
+            subject = now;
+            outcome = confirmed ? new MoveRules.Done() : null;
+            transferFailed = false;
+            retryNanos = loop.nowNanos();
+        }
+        if (outcome instanceof MoveRules.Done
+                && !MoveRules.matches(committed.membership(), goal, hosts)) {
+            outcome = null;
+        }
+        if (outcome instanceof MoveRules.Done) {
+            offerLeadership(goal, hosts);
+        } else if (!busy && loop.nowNanos() - retryNanos >= 0) {
+            run(
+                    group.report(),
+                    report -> {
+                        if (now.equals(subject)
+                                && report.status().term() == term
+                                && committed.equals(stable(report.status()))) {
+                            take(
+                                    new MoveRules(
+                                                    loop.self(),
+                                                    committed,
+                                                    report.peers(),
+                                                    goal,
+                                                    hosts,
+                                                    loop.timeoutNanos())
+                                            .next(!transferFailed));
+                        }
+                    },
+                    cause -> {});
+        }
+        if (!(outcome instanceof MoveRules.Done)
+                && !(outcome instanceof MoveRules.Wait wait && wait.reason().isBlocked())) {
+            loop.soon();
+        }
+        return outcome;
+    }
+
+    private void take(MoveRules.Step step) {
+        if (step instanceof MoveRules.Change change) {
+            LOG.info("{}: requesting {}", group.id(), change.change().steps());
+            if (!(outcome instanceof MoveRules.Wait wait
+                    && wait.reason() == ShardStatus.Reason.REFUSED)) {
+                waits(ShardStatus.Reason.COPYING, "its members are being changed");
+            }
+            run(group.changeMembers(change.change()), made -> loop.wake(), this::refused);
+        } else if (step instanceof MoveRules.Transfer transfer) {
+            waits(ShardStatus.Reason.COPYING, "its leader is handing over");
+            run(group.transferLeadership(transfer.to()), to -> {}, cause -> transferFailed = true);
+        } else {
+            outcome = step;
+            if (step instanceof MoveRules.Wait wait && wait.probes()) {
+                run(group.awaitReady(), applied -> {}, cause -> {});
+            } else if (step instanceof MoveRules.Done) {
+                loop.wake();
+            }
+        }
+    }
+
+    private void refused(Throwable cause) {
+        String message = String.valueOf(cause.getMessage());
+        LOG.info("{}: the change will be retried if it is still needed: {}", group.id(), message);
+        waits(
+                ShardStatus.Reason.REFUSED,
+                message.substring(0, Math.min(message.length(), MAX_DETAIL_CHARS)));
+        retryNanos = loop.nowNanos() + loop.timeoutNanos();
+    }
+
+    private void waits(ShardStatus.Reason reason, String detail) {
+        outcome = new MoveRules.Wait(reason, detail, false);
+    }
+
+    private void offerLeadership(MoveRules.Goal goal, HostView hosts) {
+        NodeId preferred = goal.leader();
+        long sinceNanos = loop.nowNanos() - offeredNanos;
+        if (busy
+                || preferred == null
+                || preferred.equals(loop.self())
+                || sinceNanos < backoffNanos
+                || !hosts.isAdmitted(preferred, goal.layout())) {
+            return;
+        }
+        run(
+                loop.managed().offerLeadership(group.id().name(), preferred),
+                leader -> backOff(sinceNanos),
+                cause -> {
+                    if (!(cause instanceof NotDone refusal
+                            && refusal.reason() == NotDone.Reason.REFUSED)) {
+                        backOff(sinceNanos);
+                    }
+                });
+    }
+
+    /** A transfer pauses writes, so it must not repeat quickly if something keeps undoing it. */
+    private void backOff(long sinceNanos) {
+        long maxNanos = MAX_BACKOFF_TIMEOUTS * loop.timeoutNanos();
+        offeredNanos = loop.nowNanos();
+        backoffNanos =
+                sinceNanos > 2 * maxNanos || backoffNanos == 0
+                        ? loop.timeoutNanos()
+                        : Math.min(2 * backoffNanos, maxNanos);
+    }
+
+    private <T> void run(CompletableFuture<T> call, Consumer<T> done, Consumer<Throwable> failed) {
+        busy = true;
+        loop.then(call, () -> busy = false, done, failed);
+    }
+}

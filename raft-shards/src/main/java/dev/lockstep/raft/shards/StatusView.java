@@ -1,0 +1,268 @@
+package dev.lockstep.raft.shards;
+
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.HostFinding;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.node.GroupStatus;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Derives a set's status and findings from this host's copy of the directory. */
+final class StatusView {
+    static final String CHECK = "shards";
+
+    private final ShardSettings settings;
+    private final Directory directory;
+    private final HostView hosts;
+    private final @Nullable DirectoryState state;
+    private final boolean current;
+    private final boolean restored;
+
+    StatusView(ShardSettings settings, Directory directory, HostView hosts) {
+        this.settings = settings;
+        this.directory = directory;
+        this.hosts = hosts;
+        current = directory.isCurrent();
+        DirectoryState known = directory.state();
+        state = known != null && known.count() == settings.names().count() ? known : null;
+        restored = state != null && directory.isRestored(state);
+    }
+
+    ShardStatus status() {
+        String name = settings.names().set();
+        ShardStatus.Shard own = directoryGroup();
+        if (state == null) {
+            ShardStatus.Move creation =
+                    current
+                            ? move(own, ShardStatus.Reason.NOT_FOUNDED, notCreated())
+                            : move(own, ShardStatus.Reason.NO_DIRECTORY, noDirectory());
+            return new ShardStatus(
+                    name,
+                    settings.replicas(),
+                    0,
+                    current,
+                    List.of(),
+                    List.of(),
+                    own,
+                    List.of(creation));
+        }
+        List<ShardStatus.Shard> shards = new ArrayList<>();
+        List<ShardStatus.Move> moves = new ArrayList<>();
+        ShardStatus.Move ownMove = directoryMove(own, state.layout());
+        if (ownMove != null) {
+            moves.add(ownMove);
+        }
+        for (int number = 0; number < state.count(); number++) {
+            ShardStatus.Shard shard = shard(number, state);
+            shards.add(shard);
+            ShardStatus.Move move = shardMove(shard, state.report(number), state.layout());
+            if (move != null) {
+                moves.add(move);
+            }
+        }
+        Layout layout = state.layout();
+        return new ShardStatus(
+                name,
+                layout.replicas(),
+                layout.version(),
+                current,
+                shares(layout, shards),
+                shards,
+                own,
+                moves);
+    }
+
+    private String notCreated() {
+        String waits = directory.creationWaits();
+        return "the set has not been created" + (waits.isEmpty() ? "" : ": " + waits);
+    }
+
+    private String noDirectory() {
+        Fault fault = directory.group().status().fault();
+        return "this host follows no leader of the directory" + (fault == null ? "" : ": " + fault);
+    }
+
+    private ShardStatus.Shard directoryGroup() {
+        GroupStatus status = directory.group().status();
+        Membership members =
+                status.configuration() == null ? null : status.configuration().membership();
+        return new ShardStatus.Shard(
+                -1,
+                settings.names().directory(),
+                state == null || members == null
+                        ? List.of()
+                        : directory.wantedVoters(state, members),
+                null,
+                members == null ? List.of() : Nodes.of(members.voters()),
+                members == null ? List.of() : Nodes.of(members.learners()),
+                status.leader());
+    }
+
+    private ShardStatus.@Nullable Move directoryMove(ShardStatus.Shard own, Layout layout) {
+        Configuration known = directory.group().members();
+        if (!current || known == null) {
+            return move(own, ShardStatus.Reason.NO_DIRECTORY, noDirectory());
+        }
+        if (restored) {
+            return move(
+                    own,
+                    ShardStatus.Reason.RESTORED,
+                    "the host list is from before a restore or recovery");
+        }
+        boolean conforms =
+                known.committed()
+                        && !known.membership().isJoint()
+                        && own.voters().equals(own.wanted());
+        for (Layout.Host listed : layout.hosts()) {
+            NodeId node = listed.node();
+            Advertisement theirs = hosts.of(node);
+            ReplicaId member = known.membership().on(node);
+            if (theirs != null && !hosts.isAdmitted(node, layout)) {
+                return move(own, ShardStatus.Reason.DISK_LOST, MoveRules.lostDisk(node));
+            }
+            if (theirs == null && own.wanted().contains(node) && !own.voters().contains(node)) {
+                return move(own, ShardStatus.Reason.HOST_DOWN, node + " is not connected");
+            }
+            conforms &=
+                    theirs == null
+                            || theirs.directory() == null
+                            || (member != null && member.incarnation().equals(theirs.directory()));
+        }
+        return conforms
+                ? null
+                : move(own, ShardStatus.Reason.COPYING, "its members are being changed");
+    }
+
+    private ShardStatus.Shard shard(int number, DirectoryState known) {
+        Layout.Assignment wanted = known.layout().shards().get(number);
+        Report report = known.report(number);
+        NodeId leader = report == null ? null : report.leader();
+        return new ShardStatus.Shard(
+                number,
+                settings.names().group(number),
+                wanted.voters(),
+                wanted.leader(),
+                report == null ? List.of() : report.voters(),
+                report == null ? List.of() : report.learners(),
+                leader != null && hosts.connected().contains(leader) ? leader : null);
+    }
+
+    private ShardStatus.@Nullable Move shardMove(
+            ShardStatus.Shard shard, @Nullable Report report, Layout layout) {
+        if (report != null && report.conformsTo(layout)) {
+            return null;
+        }
+        if (!current) {
+            return move(shard, ShardStatus.Reason.NO_DIRECTORY, noDirectory());
+        }
+        if (restored) {
+            return move(shard, ShardStatus.Reason.RESTORED, "nothing moves after a restore");
+        }
+        if (report == null) {
+            return move(shard, ShardStatus.Reason.NOT_FOUNDED, "it has not had a leader yet");
+        }
+        if (shard.leader() == null) {
+            return move(
+                    shard,
+                    ShardStatus.Reason.NO_LEADER,
+                    "no leader is known among " + shard.voters());
+        }
+        return report.version() == layout.version() && report.reason() != null
+                ? move(shard, report.reason(), report.detail())
+                : move(shard, ShardStatus.Reason.QUEUED, "its leader has yet to report");
+    }
+
+    private static ShardStatus.Move move(
+            ShardStatus.Shard shard, ShardStatus.Reason reason, String detail) {
+        return new ShardStatus.Move(
+                shard.number(),
+                shard.group(),
+                shard.wanted().isEmpty()
+                        ? List.of()
+                        : Nodes.without(shard.voters(), shard.wanted()),
+                Nodes.without(shard.wanted(), shard.voters()),
+                reason,
+                detail);
+    }
+
+    private List<ShardStatus.Host> shares(Layout layout, List<ShardStatus.Shard> shards) {
+        Map<NodeId, Integer> wanted = new HashMap<>();
+        Map<NodeId, Integer> voting = new TreeMap<>();
+        Map<NodeId, Integer> leading = new HashMap<>();
+        layout.hosts().forEach(listed -> voting.put(listed.node(), 0));
+        for (ShardStatus.Shard shard : shards) {
+            shard.wanted().forEach(node -> wanted.merge(node, 1, Integer::sum));
+            shard.voters().forEach(node -> voting.merge(node, 1, Integer::sum));
+            if (shard.leader() != null) {
+                leading.merge(shard.leader(), 1, Integer::sum);
+            }
+        }
+        List<ShardStatus.Host> shares = new ArrayList<>();
+        voting.forEach(
+                (node, replicas) -> {
+                    Layout.Host listed = layout.host(node);
+                    shares.add(
+                            new ShardStatus.Host(
+                                    node,
+                                    listed == null ? "" : listed.zone(),
+                                    listed != null,
+                                    hosts.connected().contains(node),
+                                    wanted.getOrDefault(node, 0),
+                                    replicas,
+                                    leading.getOrDefault(node, 0)));
+                });
+        return shares;
+    }
+
+    /** Only the directory's leader reports the set as a whole, so that hosts do not repeat it. */
+    List<HostFinding> findings(NodeId self) {
+        ShardStatus status = status();
+        String set = "shard set '" + status.name() + "'";
+        List<HostFinding> findings = new ArrayList<>();
+        if (state != null && state.layout().replicas() != settings.replicas()) {
+            findings.add(
+                    HostFinding.warning(
+                            CHECK,
+                            "%s keeps the %d replicas that it was created with, but this host is configured for %d"
+                                    .formatted(set, status.replicas(), settings.replicas()),
+                            "Correct the setting. The number of replicas cannot change."));
+        }
+        if (!current || self.equals(status.directory().leader())) {
+            Map<ShardStatus.Reason, List<ShardStatus.Move>> blocked = new TreeMap<>();
+            status.moves().stream()
+                    .filter(move -> move.reason().isBlocked())
+                    .forEach(
+                            m ->
+                                    blocked.computeIfAbsent(m.reason(), r -> new ArrayList<>())
+                                            .add(m));
+            blocked.forEach(
+                    (reason, moves) -> {
+                        ShardStatus.Move first = moves.get(0);
+                        String message =
+                                "%s has %d waiting %s (%s), such as %s: %s"
+                                        .formatted(
+                                                set,
+                                                moves.size(),
+                                                moves.size() == 1 ? "group" : "groups",
+                                                reason,
+                                                first.group(),
+                                                first.detail());
+                        findings.add(
+                                HostFinding.warning(CHECK, message, reason.remedy())
+                                        .inGroup(first.group()));
+                    });
+        }
+        if (findings.isEmpty()) {
+            findings.add(
+                    HostFinding.ok(CHECK, set + " has " + status.moves().size() + " moves left"));
+        }
+        return findings;
+    }
+}

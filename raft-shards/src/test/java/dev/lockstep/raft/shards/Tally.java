@@ -1,0 +1,60 @@
+package dev.lockstep.raft.shards;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateMachine;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** A set of numbers. A command adds one, and a query lists them. */
+final class Tally implements StateMachine, AutoCloseable {
+    private final TreeSet<Long> values = new TreeSet<>();
+    volatile boolean closed;
+
+    @Override
+    public Payload apply(Command command) {
+        values.add(command.payload().asLong());
+        return Payload.of(values.size());
+    }
+
+    @Override
+    public Payload query(Payload query) {
+        return Payload.of(values.stream().map(String::valueOf).collect(Collectors.joining(" ")));
+    }
+
+    static List<Long> parse(Payload response) {
+        return Stream.of(response.asString().split(" "))
+                .filter(text -> !text.isEmpty())
+                .map(Long::valueOf)
+                .toList();
+    }
+
+    @Override
+    public SnapshotSource snapshot() {
+        List<Long> copy = List.copyOf(values);
+        return out -> {
+            out.writeInt(copy.size());
+            for (long value : copy) {
+                out.writeLong(value);
+            }
+        };
+    }
+
+    @Override
+    public void restore(DataInputStream in) throws IOException {
+        values.clear();
+        for (int left = in.readInt(); left > 0; left--) {
+            values.add(in.readLong());
+        }
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+    }
+}

@@ -1,0 +1,56 @@
+package dev.lockstep.raft.shards;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.ReadLevel;
+import dev.lockstep.raft.testkit.cluster.RaftCluster;
+import dev.lockstep.raft.testkit.cluster.RaftClusterTest;
+import java.io.IOException;
+import java.util.List;
+
+/** Uses shards as an application's test would. */
+class TestkitTest {
+    @RaftClusterTest(nodes = 3, simulated = true)
+    void growsAndRetiresTheFirstHosts(RaftCluster cluster) throws IOException {
+        Shards.Builder builder = Shards.builder("tally", 12).machine(group -> new Tally());
+        for (String node : cluster.nodes()) {
+            builder.start(cluster.host(node), cluster::client);
+        }
+        Shards shards = Shards.on(cluster.host("n1")).get(0);
+        shards.awaitReady().join();
+        try (ShardSession<Payload, Payload> session = shards.openSession()) {
+            for (long value = 0; value < 40; value++) {
+                session.propose("key" + value, Payload.of(value)).join();
+            }
+        }
+        for (int i = 0; i < 3; i++) {
+            builder.start(cluster.host(cluster.add()), cluster::client).awaitReady().join();
+        }
+
+        assertThat(shards.setHosts(cluster.nodes()).join().copies()).isEqualTo(18);
+        assertThat(shards.awaitSettled().join().hosts()).allMatch(host -> host.replicas() == 6);
+        cluster.waitUntil(
+                "leaders are even",
+                () -> shards.status().hosts().stream().allMatch(host -> host.leaders() == 2));
+
+        shards.setHosts(List.of("n4", "n5", "n6")).join();
+        shards.awaitSettled().join();
+        for (String node : List.of("n1", "n2", "n3")) {
+            RaftHost host = cluster.host(node);
+            cluster.waitUntil(
+                    node + " has only the directory",
+                    () -> host.groups().size() == 1 && host.unopened().isEmpty());
+            cluster.kill(node);
+        }
+        Shards last = Shards.on(cluster.host("n6")).get(0);
+        assertThat(last.readAll(Payload.EMPTY, ReadLevel.LINEARIZABLE).join())
+                .flatMap(Tally::parse)
+                .hasSize(40);
+        cluster.waitUntil(
+                "the directory has dropped the first hosts",
+                () -> last.status().directory().learners().isEmpty());
+        assertThat(last.status().directory().voters()).hasToString("[n4, n5, n6]");
+    }
+}
