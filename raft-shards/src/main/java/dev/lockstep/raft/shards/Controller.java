@@ -41,6 +41,9 @@ final class Controller implements GroupManager {
     /** Keeps a command of reports far below the default limit on its size. */
     private static final int MAX_REPORTS = 128;
 
+    /** The election timeouts for which too few hosts wait for one of them to create the set. */
+    private static final int JOIN_TIMEOUTS = 5;
+
     private final RaftHost host;
     private final ShardSettings settings;
     private final ShardNames names;
@@ -51,6 +54,7 @@ final class Controller implements GroupManager {
     private final Receiver receiver;
     private final Directory directory;
     private final boolean startedWithShards;
+    private final long startedNanos;
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
     private final Queue<CompletableFuture<ShardStatus>> settling = new ConcurrentLinkedQueue<>();
 
@@ -58,7 +62,7 @@ final class Controller implements GroupManager {
     private volatile @Nullable Shards api;
 
     /** Why this host takes no part in the set, or null. */
-    private volatile @Nullable String mismatch;
+    private volatile @Nullable String refusal;
 
     private volatile boolean stopped;
     private String advertised = "";
@@ -80,6 +84,7 @@ final class Controller implements GroupManager {
         }
         loop = new ControlLoop(self, host.manage("shards-" + names.set(), this), this::round);
         shards = new LocalShards(host, names, settings.stores(), loop);
+        startedNanos = loop.nowNanos();
         receiver = new Receiver(shards, loop);
         directory =
                 new Directory(
@@ -111,10 +116,10 @@ final class Controller implements GroupManager {
 
     private void round() {
         HostView hosts = hosts();
-        checkCount(hosts);
-        DirectoryState state = mismatch == null && directory.isCurrent() ? directory.state() : null;
+        checkSettings(hosts);
+        DirectoryState state = refusal == null && directory.isCurrent() ? directory.state() : null;
         boolean moves = state != null && !directory.isRestored(state);
-        if (mismatch == null) {
+        if (refusal == null) {
             directory.advance(hosts);
         }
         shards.reconcile(state, hosts);
@@ -128,13 +133,27 @@ final class Controller implements GroupManager {
         completeWaiters(state);
     }
 
-    private void checkCount(HostView hosts) {
+    private void checkSettings(HostView hosts) {
         DirectoryState known = directory.state();
         Advertisement other = known == null && !startedWithShards ? hosts.anyWithData() : null;
         int actual = known != null ? known.count() : other != null ? other.count() : names.count();
-        if (actual != names.count() && mismatch == null) {
-            String message = names.otherCount(actual);
-            mismatch = message;
+        if (actual != names.count()) {
+            refuse(names.otherCount(actual));
+        } else if (!settings.mayCreate()
+                && settings.initialHosts().stream().map(hosts::of).allMatch(Controller::isEmpty)
+                && directory.group().history().isEmpty()
+                && loop.nowNanos() - startedNanos > JOIN_TIMEOUTS * loop.timeoutNanos()) {
+            refuse(ShardSettings.tooFewHosts(names, settings.replicas(), settings.initialHosts()));
+        }
+    }
+
+    private static boolean isEmpty(@Nullable Advertisement theirs) {
+        return theirs != null && !theirs.hasData();
+    }
+
+    private void refuse(String message) {
+        if (refusal == null) {
+            refusal = message;
             LOG.error("{}", message);
             ready.completeExceptionally(new NotDone(NotDone.Reason.REFUSED, message));
         }
@@ -148,7 +167,7 @@ final class Controller implements GroupManager {
                                 names.count(),
                                 settings.replicas(),
                                 host.identity().incarnation(),
-                                startedWithShards || (known != null && mismatch == null),
+                                startedWithShards || (known != null && refusal == null),
                                 incarnation(directory.group()),
                                 offered == null ? -1 : offered.number,
                                 replica)
@@ -287,18 +306,18 @@ final class Controller implements GroupManager {
 
     /** Throws if calls by key cannot succeed on this host. */
     void checkUsable() {
-        String problem = mismatch;
+        String problem = refusal;
         if (problem != null) {
             throw new NotDone(NotDone.Reason.REFUSED, problem);
         }
     }
 
     private List<HostFinding> findings() {
-        String problem = mismatch;
+        String problem = refusal;
         if (problem != null) {
             return List.of(
                     HostFinding.critical(
-                            StatusView.CHECK, problem, "Correct the shard count, and restart."));
+                            StatusView.CHECK, problem, "Correct the settings, and restart."));
         }
         List<HostFinding> findings = new ArrayList<>();
         shards.failures().stream()
@@ -317,8 +336,8 @@ final class Controller implements GroupManager {
     /** A rolling restart must not continue past a host that lacks a replica that counts. */
     @Override
     public @Nullable String notReady() {
-        if (api == null || mismatch != null) {
-            return api == null ? "shard set '" + names.set() + "' has not started" : mismatch;
+        if (api == null || refusal != null) {
+            return api == null ? "shard set '" + names.set() + "' has not started" : refusal;
         }
         DirectoryState state = directory.isCurrent() ? directory.state() : null;
         for (int shard = 0;

@@ -40,7 +40,8 @@ final class Directory {
         this.host = host;
         this.settings = settings;
         this.loop = loop;
-        replica = open(isStored ? LocalShards.contacts(host) : settings.initialHosts());
+        boolean joins = isStored || !settings.mayCreate();
+        replica = open(joins ? LocalShards.contacts(host) : settings.initialHosts());
     }
 
     private Replica open(List<NodeId> initialVoters) {

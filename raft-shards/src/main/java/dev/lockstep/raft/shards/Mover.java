@@ -32,6 +32,7 @@ final class Mover {
     private MoveRules.@Nullable Step outcome;
     private boolean busy;
     private boolean transferFailed;
+    private int refusals;
     private long retryNanos;
     private long offeredNanos;
     private long backoffNanos;
@@ -71,6 +72,7 @@ final class Mover {
             subject = now;
             outcome = confirmed ? new MoveRules.Done() : null;
             transferFailed = false;
+            refusals = 0;
             retryNanos = loop.nowNanos();
         }
         if (outcome instanceof MoveRules.Done
@@ -143,22 +145,34 @@ final class Mover {
     private void offerLeadership(MoveRules.Goal goal, HostView hosts) {
         NodeId preferred = goal.leader();
         long sinceNanos = loop.nowNanos() - offeredNanos;
-        if (busy
-                || preferred == null
-                || preferred.equals(loop.self())
-                || sinceNanos < backoffNanos
-                || !hosts.isAdmitted(preferred, goal.layout())) {
+        if (preferred == null || preferred.equals(loop.self())) {
             return;
         }
-        run(
-                loop.managed().offerLeadership(group.id().name(), preferred),
-                leader -> backOff(sinceNanos),
-                cause -> {
-                    if (!(cause instanceof NotDone refusal
-                            && refusal.reason() == NotDone.Reason.REFUSED)) {
-                        backOff(sinceNanos);
-                    }
-                });
+        if (!hosts.isAdmitted(preferred, goal.layout())) {
+            refusals = 0;
+        } else if (!busy && sinceNanos >= backoffNanos) {
+            run(
+                    loop.managed().offerLeadership(group.id().name(), preferred),
+                    leader -> backOff(sinceNanos),
+                    cause -> notTaken(cause, sinceNanos));
+        }
+    }
+
+    /**
+     * A quiescent leader refuses for as long as its last news of the target is bad, so it is woken
+     * after 2, 4, 8 and more refusals, up to a limit.
+     */
+    private void notTaken(Throwable cause, long sinceNanos) {
+        if (!(cause instanceof NotDone refusal && refusal.reason() == NotDone.Reason.REFUSED)) {
+            backOff(sinceNanos);
+        } else if (refusals < MAX_BACKOFF_TIMEOUTS) {
+            refusals++;
+            offeredNanos = loop.nowNanos();
+            backoffNanos = Math.max(backoffNanos, loop.timeoutNanos() / 2);
+            if (refusals > 1 && Integer.bitCount(refusals) == 1) {
+                run(group.awaitReady(), applied -> {}, failure -> {});
+            }
+        }
     }
 
     /** A transfer pauses writes, so it must not repeat quickly if something keeps undoing it. */

@@ -79,7 +79,7 @@ public final class Shards extends ShardClient {
     /**
      * Returns a future that completes when the shards have been founded, and those that this host
      * holds are ready. It has no timeout, and fails with {@link NotDone} if the host closes or has
-     * a wrong shard count. The first start needs all initial hosts.
+     * settings that do not fit the cluster. The first start needs all initial hosts.
      */
     public CompletableFuture<Void> awaitReady() {
         return controller.awaitReady();
@@ -262,10 +262,9 @@ public final class Shards extends ShardClient {
             if (!first.contains(host.identity().node())) {
                 return;
             }
-            if (first.size() < wanted && (replicas != null || first.size() > 1)) {
-                throw new IllegalArgumentException(
-                        "'%s' was not started: %d replicas need as many hosts, but there are only %s. List more peers, or lower the replicas"
-                                .formatted(names.set(), wanted, first));
+            // With the default, two peers may be the first step of growing from a single host.
+            if (first.size() < wanted && replicas != null) {
+                throw new IllegalArgumentException(ShardSettings.tooFewHosts(names, wanted, first));
             }
             if (!host.peers().containsAll(first)) {
                 throw new IllegalArgumentException(

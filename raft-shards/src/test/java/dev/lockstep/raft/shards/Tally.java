@@ -14,10 +14,22 @@ import java.util.stream.Stream;
 /** A set of numbers. A command adds one, and a query lists them. */
 final class Tally implements StateMachine, AutoCloseable {
     private final TreeSet<Long> values = new TreeSet<>();
+    private final boolean broken;
     volatile boolean closed;
+
+    Tally() {
+        this(false);
+    }
+
+    Tally(boolean broken) {
+        this.broken = broken;
+    }
 
     @Override
     public Payload apply(Command command) {
+        if (broken) {
+            throw new IllegalStateException("this replica is broken");
+        }
         values.add(command.payload().asLong());
         return Payload.of(values.size());
     }

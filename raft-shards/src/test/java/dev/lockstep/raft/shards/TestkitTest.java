@@ -1,5 +1,9 @@
 package dev.lockstep.raft.shards;
 
+import java.util.concurrent.CompletableFuture;
+import java.time.Duration;
+import java.util.stream.LongStream;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.model.Payload;
@@ -12,6 +16,24 @@ import java.util.List;
 
 /** Uses shards as an application's test would. */
 class TestkitTest {
+    @RaftClusterTest(nodes = 1, simulated = true)
+    void sessionKeepsOrderAndOutlivesAnExpiry(RaftCluster cluster) throws IOException {
+        Shards shards = Shards.builder("tally", 2).machine(g -> new Tally()).start(cluster.host("n1"));
+        shards.awaitReady().join();
+        ShardSession<Payload, Payload> session = shards.openSession();
+
+        List<CompletableFuture<Payload>> calls =
+                LongStream.range(0, 4).mapToObj(i -> session.propose("a", Payload.of(i))).toList();
+        assertThat(calls).map(call -> call.join().asLong()).containsExactly(1L, 2L, 3L, 4L);
+
+        cluster.skip(Duration.ofHours(1));
+        assertThatThrownBy(session.propose("a", Payload.of(4))::join).hasMessageContaining("expired");
+        assertThat(session.propose("a", Payload.of(5)).join().asLong()).isEqualTo(5);
+
+        session.close();
+        assertThatThrownBy(session.propose("b", Payload.of(6))::join).hasMessageContaining("closed");
+    }
+
     @RaftClusterTest(nodes = 3, simulated = true)
     void growsAndRetiresTheFirstHosts(RaftCluster cluster) throws IOException {
         Shards.Builder builder = Shards.builder("tally", 12).machine(group -> new Tally());
