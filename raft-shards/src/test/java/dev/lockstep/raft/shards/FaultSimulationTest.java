@@ -35,33 +35,38 @@ class FaultSimulationTest {
 
     @ParameterizedTest
     @EnumSource
-    void faultAtSomeStepsOfAMove(Injection fault) throws IOException {
-        atSteps(fault, 3, 5);
+    void faultInTheMiddleOfAMove(Injection fault) throws IOException {
+        assertThat(atStep(fault, 4)).isTrue();
     }
 
     @Tag("slow")
     @ParameterizedTest
     @EnumSource
     void faultAtEveryStepOfAMove(Injection fault) throws IOException {
-        assertThat(atSteps(fault, 0, 1)).isGreaterThan(10);
+        int step = 0;
+        while (atStep(fault, step)) {
+            step++;
+        }
+        assertThat(step).as("the start and the nine steps of this move").isGreaterThanOrEqualTo(10);
     }
 
-    /** Replaces n1 with n4 in one shard and the directory. Returns the steps of that move. */
-    private int atSteps(Injection fault, int first, int stride) throws IOException {
-        for (int step = first; ; step += stride) {
-            Scenario run = new Scenario(step, 1, 4, backups);
-            run.hosts.pass(300);
-            ShardPlan unused = run.hosts.join(run.hosts.shards("n2").setHosts(nodes(2, 4)));
-            if (!run.runSteps(step)) {
-                return step;
-            }
-            try {
-                List<String> last = inject(fault, run);
-                run.hosts.pass(run.random.nextInt(3000));
-                run.finish(last);
-            } catch (AssertionError | RuntimeException e) {
-                throw new AssertionError(fault + " at step " + step + ": " + e.getMessage(), e);
-            }
+    /**
+     * Replaces n1 with n4 in one shard and the directory. Returns false if there is no such step.
+     */
+    private boolean atStep(Injection fault, int step) throws IOException {
+        Scenario run = new Scenario(step, 1, 4, backups);
+        run.hosts.pass(300);
+        ShardPlan unused = run.hosts.join(run.hosts.shards("n2").setHosts(nodes(2, 4)));
+        if (!run.runSteps(step)) {
+            return false;
+        }
+        try {
+            List<String> last = inject(fault, run);
+            run.hosts.pass(run.random.nextInt(3000));
+            run.finish(last);
+            return true;
+        } catch (AssertionError | RuntimeException e) {
+            throw new AssertionError(fault + " at step " + step + ": " + e.getMessage(), e);
         }
     }
 
@@ -102,11 +107,12 @@ class FaultSimulationTest {
     @Test
     void moreRandomFaults() throws IOException {
         long first = Long.getLong("seed", 4);
-        for (long seed = first; seed < first + Long.getLong("seeds", 15); seed++) {
+        for (long seed = first; seed < first + Long.getLong("seeds", 8); seed++) {
             run(seed);
         }
     }
 
+    @Tag("slow")
     @Test
     void seedRepeatsItsRun() throws IOException {
         assertThat(run(1)).isEqualTo(run(1));

@@ -11,6 +11,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Grows a set by a third, and prints what a host needs when it is idle afterwards. */
 class ScaleTest {
@@ -21,6 +22,7 @@ class ScaleTest {
     }
 
     @Tag("long")
+    @Timeout(1800)
     @Test
     void thousandShardsOnFortyHosts() {
         grow(1024, 30, 40);

@@ -1,24 +1,30 @@
 package dev.lockstep.raft.shards;
 
-import java.util.concurrent.CompletableFuture;
-import java.time.Duration;
-import java.util.stream.LongStream;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import dev.lockstep.raft.testkit.cluster.RaftClusterTest;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 
 /** Uses shards as an application's test would. */
 class TestkitTest {
-    @RaftClusterTest(nodes = 1, simulated = true)
+    @RaftClusterTest(nodes = 3, simulated = true)
     void sessionKeepsOrderAndOutlivesAnExpiry(RaftCluster cluster) throws IOException {
-        Shards shards = Shards.builder("tally", 2).machine(g -> new Tally()).start(cluster.host("n1"));
+        cluster.options(
+                RaftOptions.defaults().with().sessionTimeout(Duration.ofSeconds(30)).build());
+        for (String node : cluster.nodes()) {
+            Shards.builder("tally", 2).machine(group -> new Tally()).start(cluster.host(node));
+        }
+        Shards shards = Shards.on(cluster.host("n1")).get(0);
         shards.awaitReady().join();
         ShardSession<Payload, Payload> session = shards.openSession();
 
@@ -26,12 +32,16 @@ class TestkitTest {
                 LongStream.range(0, 4).mapToObj(i -> session.propose("a", Payload.of(i))).toList();
         assertThat(calls).map(call -> call.join().asLong()).containsExactly(1L, 2L, 3L, 4L);
 
-        cluster.skip(Duration.ofHours(1));
-        assertThatThrownBy(session.propose("a", Payload.of(4))::join).hasMessageContaining("expired");
+        cluster.isolate("n1");
+        cluster.pass(Duration.ofSeconds(90));
+        cluster.heal();
+        assertThatThrownBy(session.propose("a", Payload.of(4))::join)
+                .hasMessageContaining("expired");
         assertThat(session.propose("a", Payload.of(5)).join().asLong()).isEqualTo(5);
 
         session.close();
-        assertThatThrownBy(session.propose("b", Payload.of(6))::join).hasMessageContaining("closed");
+        assertThatThrownBy(session.propose("b", Payload.of(6))::join)
+                .hasMessageContaining("closed");
     }
 
     @RaftClusterTest(nodes = 3, simulated = true)
