@@ -36,7 +36,7 @@ class TestkitTest {
         cluster.pass(Duration.ofSeconds(90));
         cluster.heal();
         assertThatThrownBy(session.propose("a", Payload.of(4))::join)
-                .hasMessageContaining("expired");
+                .hasMessageContaining("has ended");
         assertThat(session.propose("a", Payload.of(5)).join().asLong()).isEqualTo(5);
 
         session.close();
