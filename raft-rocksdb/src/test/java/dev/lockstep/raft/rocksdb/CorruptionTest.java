@@ -56,6 +56,16 @@ class CorruptionTest {
         assertThat(database).isEmptyDirectory();
     }
 
+    @Test
+    void recordStaysIfItsFileCannotBeVerified() throws IOException {
+        Files.createSymbolicLink(database.resolve("7.sst"), database.resolve("7.sst"));
+        new Corruption(database).onError(error(Status.Code.Corruption, "mismatch in 7.sst"));
+
+        afterRestart();
+
+        assertThat(database.resolve("CORRUPT")).exists();
+    }
+
     private String afterRestart() {
         Corruption corruption = new Corruption(database);
         corruption.recheck();
