@@ -21,6 +21,11 @@
             <artifactId>raft-core</artifactId>
         </dependency>
         <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-shards</artifactId>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
             <groupId>io.micrometer</groupId>
             <artifactId>micrometer-core</artifactId>
         </dependency>
@@ -57,6 +62,7 @@
                                     </excludes>
                                     <includes>
                                         <include>dev.lockstep:raft-core</include>
+                                        <include>dev.lockstep:raft-shards</include>
                                         <include>io.micrometer:micrometer-core</include>
                                         <include>org.jspecify:jspecify:*:jar:provided</include>
                                         <include>*:*:*:*:test</include>

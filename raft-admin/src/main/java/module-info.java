@@ -15,6 +15,7 @@ module dev.lockstep.raft.admin {
     requires micrometer.registry.prometheus;
     requires org.slf4j;
     requires static dev.lockstep.raft.coordination;
+    requires static dev.lockstep.raft.shards;
     requires static org.jspecify;
 
     exports dev.lockstep.raft.admin;

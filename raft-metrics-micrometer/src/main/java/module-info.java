@@ -6,6 +6,7 @@ module dev.lockstep.raft.metrics.micrometer {
     requires transitive micrometer.core;
     requires transitive micrometer.observation;
     requires org.slf4j;
+    requires static dev.lockstep.raft.shards;
     requires static org.jspecify;
 
     exports dev.lockstep.raft.metrics.micrometer;

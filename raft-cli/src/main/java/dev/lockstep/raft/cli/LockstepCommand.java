@@ -7,6 +7,7 @@ import dev.lockstep.raft.admin.api.SnapshotResult;
 import dev.lockstep.raft.admin.api.TransferRequest;
 import dev.lockstep.raft.admin.api.TransferResult;
 import dev.lockstep.raft.cli.batch.GroupSelection;
+import dev.lockstep.raft.cli.batch.ShardGroups;
 import dev.lockstep.raft.cli.console.CommandException;
 import dev.lockstep.raft.cli.console.Exit;
 import dev.lockstep.raft.cli.console.Output;
@@ -75,11 +76,10 @@ final class LockstepCommand {
             @Mixin GroupSelection groups) {
         Cluster cluster = connection.open();
         String target = node == null ? null : node.value();
-        groups.forEach(
+        groups.change(
                 cluster,
-                null,
+                ShardGroups.LEADERS,
                 output,
-                GroupSelection.MAX_CONCURRENCY,
                 (group, own) -> cluster.retrying(() -> transferGroup(cluster, group, target, own)));
     }
 

@@ -9,6 +9,7 @@ import dev.lockstep.raft.cli.coordination.LeasesCommand;
 import dev.lockstep.raft.cli.coordination.LocksCommand;
 import dev.lockstep.raft.cli.coordination.MapCommand;
 import dev.lockstep.raft.cli.remote.Connection;
+import dev.lockstep.raft.cli.shards.ShardsCommand;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.RaftHost;
@@ -114,7 +115,9 @@ public final class Main {
         int at = words.indexOf("help");
         if (words.isEmpty()
                 || at == 0
-                || at == 1 && words.get(0).matches("members|options|locks|leases|map|storage")) {
+                || at == 1
+                        && words.get(0)
+                                .matches("members|shards|options|locks|leases|map|storage")) {
             words.remove("help");
             words.add("--help");
         }
@@ -132,6 +135,7 @@ public final class Main {
                         .addSubcommand(new DoctorCommand(connection, output))
                         .addSubcommand(new ResourcesCommand(connection, output))
                         .addSubcommand(new MembersCommand(connection, output))
+                        .addSubcommand(new ShardsCommand(connection, output))
                         .addSubcommand(new ResetCommand(connection, output))
                         .addSubcommand(new BackupCommand(connection, output))
                         .addSubcommand(new OptionsCommand(connection, output))

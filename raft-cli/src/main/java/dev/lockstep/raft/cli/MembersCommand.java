@@ -4,6 +4,7 @@ import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.PeerInfo;
 import dev.lockstep.raft.cli.batch.GroupBatch;
 import dev.lockstep.raft.cli.batch.GroupSelection;
+import dev.lockstep.raft.cli.batch.ShardGroups;
 import dev.lockstep.raft.cli.console.CommandException;
 import dev.lockstep.raft.cli.console.Exit;
 import dev.lockstep.raft.cli.console.Output;
@@ -189,11 +190,10 @@ final class MembersCommand {
     private void run(
             GroupSelection groups, NodeId node, boolean await, Consumer<MemberChange> action) {
         Cluster cluster = connection.open();
-        groups.forEach(
+        groups.change(
                 cluster,
-                null,
+                ShardGroups.MEMBERS,
                 output,
-                GroupSelection.MAX_CONCURRENCY,
                 (group, own) -> {
                     MemberChange change = new MemberChange(cluster, own, group);
                     action.accept(change);

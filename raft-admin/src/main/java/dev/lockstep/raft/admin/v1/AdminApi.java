@@ -20,6 +20,8 @@ import dev.lockstep.raft.admin.api.ResetRequest;
 import dev.lockstep.raft.admin.api.ResourcesInfo;
 import dev.lockstep.raft.admin.api.RevokeLockRequest;
 import dev.lockstep.raft.admin.api.RevokeRequest;
+import dev.lockstep.raft.admin.api.ShardHostsRequest;
+import dev.lockstep.raft.admin.api.ShardSets;
 import dev.lockstep.raft.admin.api.SnapshotRequest;
 import dev.lockstep.raft.admin.api.TransferRequest;
 import dev.lockstep.raft.admin.api.WatchRequest;
@@ -69,6 +71,7 @@ public final class AdminApi implements AutoCloseable {
                     ResourcesInfo.PATH,
                     NodeFacts.PATH,
                     Diagnosis.PATH,
+                    ShardSets.PATH,
                     "/v1/coordination",
                     "/v1/locks",
                     "/v1/leases",
@@ -87,6 +90,7 @@ public final class AdminApi implements AutoCloseable {
                     "/v1/snapshot",
                     ResetRequest.PATH,
                     OptionsRequest.PATH,
+                    ShardHostsRequest.PATH,
                     "/v1/backup",
                     "/v1/leases/revoke",
                     "/v1/locks/revoke",
@@ -113,6 +117,7 @@ public final class AdminApi implements AutoCloseable {
     private final GroupOperations operations;
     private final ReplicaResets resets;
     private final CoordinationApi coordination;
+    private final ShardsApi shards;
 
     /** A response, whose body is a {@link Download} or a record to send as JSON. */
     public record Reply(int status, Object body) {}
@@ -143,7 +148,8 @@ public final class AdminApi implements AutoCloseable {
                 new Doctor(survey, () -> FactsCollector.collect(host), comparisons, executor);
         diagnoses = new SharedCall<>(doctor::diagnose, executor);
         queries = new GroupQueries(host, survey);
-        operations = new GroupOperations(host, survey);
+        shards = new ShardsApi(host, executor);
+        operations = new GroupOperations(host, survey, shards);
         resets = new ReplicaResets(host, survey);
         coordination = new CoordinationApi(host, operations, executor);
         registrations.add(host.reportFindings(comparisons));
@@ -191,6 +197,7 @@ public final class AdminApi implements AutoCloseable {
                                         new ResourcesInfo(
                                                 host.identity().node().toString(),
                                                 host.resources()));
+                        case ShardSets.PATH -> CompletableFuture.completedFuture(shards.sets());
                         case "/v1/locks" -> coordination.locks(query);
                         case "/v1/leases" -> coordination.leases(query);
                         // Not a parameter of /v1/leases: older hosts would ignore it and list all.
@@ -217,6 +224,8 @@ public final class AdminApi implements AutoCloseable {
                             case "/v1/backup" -> backup(parse(json, BackupRequest.class));
                             case OptionsRequest.PATH ->
                                     changeOptions(parse(json, OptionsRequest.class));
+                            case ShardHostsRequest.PATH ->
+                                    shards.setHosts(parse(json, ShardHostsRequest.class));
                             case "/v1/drain" -> moveLeaders(json, host::drain);
                             case "/v1/resume" -> moveLeaders(json, this::resume);
                             case "/v1/balance" -> moveLeaders(json, host::balanceLeaders);

@@ -29,14 +29,17 @@ import org.jspecify.annotations.Nullable;
 final class GroupOperations {
     private final RaftHost host;
     private final ClusterSurvey survey;
+    private final ShardsApi shards;
 
-    GroupOperations(RaftHost host, ClusterSurvey survey) {
+    GroupOperations(RaftHost host, ClusterSurvey survey, ShardsApi shards) {
         this.host = host;
         this.survey = survey;
+        this.shards = shards;
     }
 
     CompletableFuture<Members> changeMembers(MembersRequest request) {
         MembershipChange change = ApiException.validated(() -> change(request));
+        shards.requireUnmanaged(GroupQueries.groupName(host, request.group()));
         return group(request.group())
                 .thenCompose(group -> group.changeMembers(change))
                 .thenApply(Descriptions::members);

@@ -59,6 +59,14 @@ public final class GroupSelection {
         output.printGroups();
     }
 
+    /** Runs a change on the selected groups, except on those whose shard set would undo it. */
+    public void change(
+            Cluster cluster, ShardGroups kind, Output output, GroupRunner.Action action) {
+        kind.exclude(cluster, resolve(cluster, null), all)
+                .forEach(output, concurrency(MAX_CONCURRENCY), action);
+        output.printGroups();
+    }
+
     /** Returns the named groups, or else those of one node or, if it is null, of all nodes. */
     public GroupBatch resolve(Cluster cluster, @Nullable NodeId only) {
         if (parallel != null && (parallel < 1 || parallel > MAX_CONCURRENCY)) {

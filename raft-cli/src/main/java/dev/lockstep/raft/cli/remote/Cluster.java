@@ -7,6 +7,7 @@ import dev.lockstep.raft.admin.api.GroupDetail;
 import dev.lockstep.raft.admin.api.GroupInfo;
 import dev.lockstep.raft.admin.api.GroupPage;
 import dev.lockstep.raft.admin.api.NodeInfo;
+import dev.lockstep.raft.admin.api.ShardSets;
 import dev.lockstep.raft.cli.console.CommandException;
 import dev.lockstep.raft.cli.console.Exit;
 import java.io.IOException;
@@ -40,6 +41,9 @@ public final class Cluster {
 
     /** The least time between two searches for the nodes' addresses. */
     private static final long REDISCOVERY_NANOS = Duration.ofSeconds(1).toNanos();
+
+    /** Outlasts the failure of two nodes. Each address that is unreachable costs a timeout. */
+    private static final int MAX_ADDED_ENDPOINTS = 3;
 
     private final AdminClient client;
     private final Duration timeout;
@@ -234,6 +238,21 @@ public final class Cluster {
                         CoordinationGroups.class,
                         found -> !found.groups().isEmpty())
                 .groups();
+    }
+
+    /** Returns the shard sets of the first endpoint whose response is preferred, or of any. */
+    public ShardSets shardSets(Predicate<ShardSets> preferred) {
+        return read(ShardSets.PATH, ShardSets.class, preferred);
+    }
+
+    /** Lets later reads fall back to some of these nodes, in case the given endpoints go away. */
+    public void addEndpointsOf(List<String> wanted) {
+        Set<URI> all = new LinkedHashSet<>(endpoints);
+        recentStatus().nodes().stream()
+                .filter(node -> "UP".equals(node.state()) && wanted.contains(node.node()))
+                .limit(MAX_ADDED_ENDPOINTS)
+                .forEach(node -> tryLocate(node.node()).ifPresent(all::add));
+        endpoints = List.copyOf(all);
     }
 
     public <T> T get(String node, String path, Class<T> type) {

@@ -5,9 +5,10 @@ import dev.lockstep.raft.model.HostFinding.Severity;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.LogStore;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -21,6 +22,7 @@ final class FindingMeters {
     private static final long REUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final RaftHost host;
+    private final Set<String> checks = ConcurrentHashMap.newKeySet();
     private List<HostFinding> findings = List.of();
     private List<LogStore.Volume> volumes = List.of();
     private long sampledNanos = System.nanoTime() - REUSE_NANOS;
@@ -30,21 +32,8 @@ final class FindingMeters {
     }
 
     void register(Registered registered) {
-        List<String> checks = new ArrayList<>(HostFinding.CHECKS);
-        checks.add(APPLICATION);
-        for (String check : checks) {
-            for (Severity severity :
-                    List.of(Severity.CRITICAL, Severity.WARNING, Severity.NOT_CHECKED)) {
-                registered.gauge(
-                        "lockstep.findings",
-                        "Findings of the health checks",
-                        () -> count(each -> each.severity() == severity && tag(each).equals(check)),
-                        "check",
-                        check,
-                        "severity",
-                        severity.name().toLowerCase(Locale.ROOT));
-            }
-        }
+        HostFinding.CHECKS.forEach(check -> register(registered, check));
+        register(registered, APPLICATION);
         for (String code : HostFinding.CODES) {
             registered.gauge(
                     "lockstep.faults.active",
@@ -73,8 +62,25 @@ final class FindingMeters {
                 this::certificateLeftSeconds);
     }
 
-    private static String tag(HostFinding finding) {
-        return HostFinding.CHECKS.contains(finding.check()) ? finding.check() : APPLICATION;
+    /** Gives a check its own gauges, unless it has them. */
+    void register(Registered registered, String check) {
+        if (checks.add(check)) {
+            for (Severity severity :
+                    List.of(Severity.CRITICAL, Severity.WARNING, Severity.NOT_CHECKED)) {
+                registered.gauge(
+                        "lockstep.findings",
+                        "Findings of the health checks",
+                        () -> count(each -> each.severity() == severity && tag(each).equals(check)),
+                        "check",
+                        check,
+                        "severity",
+                        severity.name().toLowerCase(Locale.ROOT));
+            }
+        }
+    }
+
+    private String tag(HostFinding finding) {
+        return checks.contains(finding.check()) ? finding.check() : APPLICATION;
     }
 
     private synchronized long count(Predicate<HostFinding> test) {

@@ -2,6 +2,8 @@ package dev.lockstep.raft.metrics.micrometer;
 
 import dev.lockstep.raft.backup.BackupStatus;
 import dev.lockstep.raft.backup.ScheduledBackups;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.node.GroupManager;
 import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.HostStatus;
 import dev.lockstep.raft.node.QuotaStatus;
@@ -14,6 +16,7 @@ import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.Timer;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
@@ -21,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The host-wide meters. */
 final class HostMeters {
+    private static final String SHARDS_PACKAGE = "dev.lockstep.raft.shards";
+    private static final String DIRECTORY_SUFFIX = "-directory";
+
     private final Registered registered;
     final Timer mailbox;
     final Timer batch;
@@ -30,6 +36,8 @@ final class HostMeters {
     final DistributionSummary logWrites;
     final DistributionSummary logBytes;
     private final Map<String, Counter> counters = new ConcurrentHashMap<>();
+    private final Set<String> shardSets = ConcurrentHashMap.newKeySet();
+    private volatile @Nullable FindingMeters findings;
 
     HostMeters(Registered registered) {
         this.registered = registered;
@@ -53,6 +61,23 @@ final class HostMeters {
                         name + ' ' + value,
                         key -> registered.counter(name, description, tag, value))
                 .increment();
+    }
+
+    /** Adds the gauges of a shard set when its directory opens, as it does on each of its hosts. */
+    void groupOpened(RaftHost host, GroupId group) {
+        String name = group.name();
+        FindingMeters bound = findings;
+        if (bound != null
+                && name.endsWith(DIRECTORY_SUFFIX)
+                && host.managers(GroupManager.class).stream()
+                        .anyMatch(
+                                each -> each.getClass().getPackageName().equals(SHARDS_PACKAGE))) {
+            String set = name.substring(0, name.length() - DIRECTORY_SUFFIX.length());
+            if (shardSets.add(set)) {
+                new ShardMeters(host, set).register(registered);
+                bound.register(registered, "shards");
+            }
+        }
     }
 
     void gauges(RaftHost host) {
@@ -112,7 +137,9 @@ final class HostMeters {
                 "lockstep.clock.offset.seconds",
                 "Largest distance between a group's log time and this host's wall clock",
                 () -> largestClockOffsetMillis(host) / 1e3);
-        new FindingMeters(host).register(registered);
+        FindingMeters ofHost = new FindingMeters(host);
+        ofHost.register(registered);
+        findings = ofHost;
         sums(host);
         backups(host.extension(ScheduledBackups.class));
         memory(host.memory());

@@ -98,6 +98,9 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
     @Override
     public void groupOpened(GroupId group) {
         RaftHost boundHost = bound;
+        if (boundHost != null) {
+            host.groupOpened(boundHost, group);
+        }
         if (tagsGroups && !closed) {
             GroupMeters meters =
                     groups.computeIfAbsent(

@@ -1,0 +1,15 @@
+package dev.lockstep.raft.admin.api;
+
+import java.util.List;
+
+/**
+ * The shard sets that a node runs.
+ *
+ * @param node the node that responded
+ * @param sets the sets, sorted by name
+ * @since 0.6
+ */
+public record ShardSets(String node, List<ShardSetInfo> sets) {
+    /** The route that serves the sets. */
+    public static final String PATH = "/v1/shards";
+}

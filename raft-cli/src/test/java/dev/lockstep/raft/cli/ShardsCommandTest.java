@@ -1,0 +1,233 @@
+package dev.lockstep.raft.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.lockstep.raft.admin.AdminServer;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.shards.Shards;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the commands on real hosts with shards. */
+@Tag("slow")
+class ShardsCommandTest {
+    private static final String TOKEN = "a-token-for-the-tests";
+    private static final int COUNT = 4;
+    private static final RaftOptions OPTIONS =
+            RaftOptions.defaults().with().heartbeatInterval(Duration.ofMillis(30)).build();
+
+    @TempDir Path root;
+    private CounterCluster cluster;
+    private String contact = "n1";
+
+    @AfterEach
+    void stop() throws IOException {
+        cluster.close();
+    }
+
+    @Test
+    void shardsGrowAndTheirBackupRestoresOntoTheSameAndOntoFewerHosts() throws Exception {
+        start("old", 4, nodes(3));
+        for (int shard = 0; shard < COUNT; shard++) {
+            shards("n1").shard(shard).propose(Payload.of(100L + shard)).join();
+        }
+        run("shards hosts n1,n2,n3,n4 --dry-run").prints("3 replicas to copy", "Nothing was");
+        assertThat(shards("n1").status().version()).isOne();
+        run("shards hosts n1,n2,n3,n4").prints("shards hosts n1,n2,n3\n", "settled on n1,n2,n3,n4");
+        run("shards hosts n1,n2,n3,n4").prints("0 replicas to copy", "is settled");
+        assertHealthy();
+        await().untilAsserted(
+                        () ->
+                                assertThat(metrics("n4"))
+                                        .contains(
+                                                "lockstep_shards_replicas{node=\"n4\",set=\"s\"} 3.0",
+                                                "lockstep_shards_wanted{node=\"n4\",set=\"s\"} 3.0"));
+        Path backup = root.resolve("backup");
+        run("backup --all-groups", backup).prints("s-directory: saved", "is complete");
+
+        restore(backup, "same", 4, "--keep-voters");
+        assertData();
+        await().untilAsserted(() -> run("shards status").fails(1, "RESTORED", "Set the host list"));
+        run("shards hosts n1,n2,n3,n4").prints("is settled");
+        assertData();
+
+        restore(backup, "fewer", 3, "--voters=n1,n2,n3");
+        run("shards hosts n1,n2,n3,n4").fails(3, "n4 is unknown or down");
+        run("shards hosts n1,n2,n3").prints("is settled");
+        assertData();
+        assertHealthy();
+    }
+
+    @Test
+    void mistakesChangeNothingAndTheWaitOutlastsItsEndpoint() throws Exception {
+        start("c", 4, nodes(3));
+        run("shards hosts n1,n2,n9").fails(3, "n9 is unknown");
+        run("shards hosts n1,n2").fails(3, "need as many hosts");
+        run("shards hosts n1,n2,n2").fails(2, "each host once");
+        run("shards hosts n1,n2,n4 --set t").fails(2, "the sets are s");
+        Run.of(Map.of(), "shards hosts n1,n2,n4 -e", cluster.endpoint("n1"))
+                .fails(5, "needs credentials");
+        run("members add n4 -g s-0-of-4").fails(3, "shards hosts");
+        run("members remove n3 --all-groups").fails(3, "shards hosts");
+        run("transfer n2 -g s-0-of-4").fails(3, "lockstep drain");
+        assertThat(shards("n1").status().version()).isOne();
+        run("drain n1").prints("leads no group");
+        run("drain n1 --undo").prints("may lead again");
+
+        // A listed host that is down blocks the moves towards it.
+        run("shards hosts n1,n2,n3,n4").prints("is settled");
+        cluster.host("n4").close();
+        CompletableFuture<Run> waiting =
+                CompletableFuture.supplyAsync(() -> run("shards hosts n2,n3,n4"));
+        await().untilAsserted(() -> run("shards status").fails(1, "HOST_DOWN", "Start the host"));
+        await().untilAsserted(
+                        () ->
+                                assertThat(metrics("n2"))
+                                        .containsPattern("blocked=\"true\".*HOST_DOWN.*} [1-9]"));
+        await().untilAsserted(() -> assertThat(run("doctor").out()).contains("HOST_DOWN"));
+        cluster.host("n1").extension(AdminServer.class).close();
+        startHost("c", "n4", nodes(3));
+        assertThat(waiting.join().prints("settled on n2,n3,n4", "does not need n1").err())
+                .contains("HOST_DOWN");
+
+        contact = "n2";
+        cluster.host("n1").close();
+        assertHealthy();
+    }
+
+    private void assertHealthy() {
+        run("status --wait").prints("is healthy");
+        await().untilAsserted(
+                        () -> {
+                            Run doctor = run("doctor --json");
+                            List<String> passed = new ArrayList<>();
+                            for (var each : doctor.json().getAsJsonArray("findings")) {
+                                String check = each.getAsJsonObject().get("check").getAsString();
+                                if (each.getAsJsonObject()
+                                        .get("status")
+                                        .getAsString()
+                                        .equals("OK")) {
+                                    passed.add(check);
+                                } else {
+                                    // These depend on the machine, or on a schedule.
+                                    assertThat(check)
+                                            .as("%s", each)
+                                            .isIn(
+                                                    "backup",
+                                                    "sync",
+                                                    "disk",
+                                                    "descriptors",
+                                                    "timers");
+                                }
+                            }
+                            assertThat(passed).contains("shards");
+                        });
+    }
+
+    private void assertData() {
+        for (int shard = 0; shard < COUNT; shard++) {
+            String group = "s-" + shard + "-of-" + COUNT;
+            long expected = 100L + shard;
+            await().ignoreExceptions()
+                    .untilAsserted(
+                            () -> {
+                                String node =
+                                        run("members list --json -g", group)
+                                                .json()
+                                                .getAsJsonArray("groups")
+                                                .get(0)
+                                                .getAsJsonObject()
+                                                .get("leader")
+                                                .getAsString();
+                                assertThat(
+                                                cluster.host(node)
+                                                        .group(group)
+                                                        .read(Payload.EMPTY)
+                                                        .join()
+                                                        .asLong())
+                                        .isEqualTo(expected);
+                            });
+        }
+    }
+
+    private void restore(Path backup, String name, int hosts, String voters) throws IOException {
+        cluster.close();
+        for (String node : nodes(hosts)) {
+            run(
+                            "storage restore --yes --cluster",
+                            name,
+                            "--node",
+                            node,
+                            voters,
+                            "--into",
+                            root.resolve(name + node),
+                            backup)
+                    .prints("Created");
+        }
+        start(name, hosts, nodes(3));
+    }
+
+    private void start(String name, int hosts, List<String> initial) throws IOException {
+        cluster = new CounterCluster(name, OPTIONS, nodes(hosts));
+        for (String node : nodes(hosts)) {
+            startHost(name, node, initial);
+        }
+        nodes(hosts).forEach(node -> shards(node).awaitReady().join());
+    }
+
+    private void startHost(String name, String node, List<String> initial) throws IOException {
+        RaftHost host =
+                cluster.start(
+                        node,
+                        root.resolve(name + node),
+                        AdminServer.builder().token(TOKEN).build());
+        Shards.builder("s", COUNT)
+                .initialHosts(initial)
+                .machine(group -> new CounterCluster.Counter())
+                .start(host);
+    }
+
+    private Shards shards(String node) {
+        return Shards.on(cluster.host(node)).get(0);
+    }
+
+    private String metrics(String node) throws IOException {
+        try (InputStream in =
+                URI.create(cluster.endpoint(node) + "/metrics").toURL().openStream()) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
+    private Run run(String words, Object... more) {
+        return Run.of(
+                Map.of(
+                        "LOCKSTEPCTL_ENDPOINTS",
+                        cluster.endpoint(contact),
+                        "LOCKSTEPCTL_TOKEN",
+                        TOKEN),
+                words.startsWith("shards hosts") || words.contains("--wait")
+                        ? words + " --timeout 60s"
+                        : words,
+                more);
+    }
+
+    private static List<String> nodes(int count) {
+        return IntStream.rangeClosed(1, count).mapToObj(i -> "n" + i).toList();
+    }
+}
