@@ -373,3 +373,18 @@ tests:
             exp_annotations:
               summary: n2 lost a lease, with its locks and keys
               description: Look for an outage, a long pause of the process or a revocation.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_shards_moves{node="n1", set="a", reason="QUEUED", blocked="false"}', values: 9x20}
+      - {series: 'lockstep_shards_moves{node="n1", set="a", reason="NO_LEADER", blocked="true"}', values: 0x15 1x5}
+      - {series: 'lockstep_shards_moves{node="n2", set="b", reason="HOST_DOWN", blocked="true"}', values: 2x20}
+      - {series: 'lockstep_shards_moves{node="n3", set="b", reason="HOST_DOWN", blocked="true"}', values: 2x20}
+    alert_rule_test:
+      - alertname: LockstepShardMoveBlocked
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, set: b, reason: HOST_DOWN}
+            exp_annotations:
+              summary: Moves of the shard set b are blocked by HOST_DOWN
+              description: Run lockstep shards status for the groups and the remedy.

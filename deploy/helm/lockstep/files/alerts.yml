@@ -171,6 +171,15 @@ groups:
           summary: Scheduled backups of {{ $labels.node }} fail
           description: GET /v1/backups gives the reason.
 
+      # Every host reports the moves of the whole set.
+      - alert: LockstepShardMoveBlocked
+        expr: max by (job, namespace, set, reason) (lockstep_shards_moves{blocked="true"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Moves of the shard set {{ $labels.set }} are blocked by {{ $labels.reason }}
+          description: Run lockstep shards status for the groups and the remedy.
+
       # These two cover the remaining findings. A critical one may also have an alert above.
       - alert: LockstepCriticalFinding
         expr: lockstep_findings{severity="critical", check!="certificates"} > 0

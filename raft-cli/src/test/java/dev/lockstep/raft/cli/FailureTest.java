@@ -80,7 +80,12 @@ class FailureTest {
                                 200,
                                 "{'status':{'node':'n1','role':'LEADER','members':{'voters':['n1'],'outgoing':[],'learners':[],'witnesses':[]}},'peers':[]}"));
         for (String command :
-                List.of("locks list", "map get m k -g g", "leases revoke 1 --yes -g g")) {
+                List.of(
+                        "locks list",
+                        "shards status",
+                        "shards hosts n1,n2,n3",
+                        "map get m k -g g",
+                        "leases revoke 1 --yes -g g")) {
             run(command + " -e", endpoint).fails(3, "older release", "nothing was done");
         }
     }

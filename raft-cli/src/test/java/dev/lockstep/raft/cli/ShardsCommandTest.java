@@ -10,6 +10,7 @@ import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.shards.Shards;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -85,6 +86,14 @@ class ShardsCommandTest {
                 .fails(5, "needs credentials");
         run("members add n4 -g s-0-of-4").fails(3, "shards hosts");
         run("members remove n3 --all-groups").fails(3, "shards hosts");
+        assertThat(
+                        post(
+                                "/v1/members",
+                                "{'group':'s-directory','steps':[{'node':'n3','action':'REMOVE'}]}"))
+                .isEqualTo(409);
+        for (String body : List.of("{}", "{'hosts':[]}", "{'hosts':[null]}", "{'hosts':['n 1']}")) {
+            assertThat(post("/v1/shards/hosts", body)).as(body).isEqualTo(400);
+        }
         run("transfer n2 -g s-0-of-4").fails(3, "lockstep drain");
         assertThat(shards("n1").status().version()).isOne();
         run("drain n1").prints("leads no group");
@@ -99,7 +108,8 @@ class ShardsCommandTest {
         await().untilAsserted(
                         () ->
                                 assertThat(metrics("n2"))
-                                        .containsPattern("blocked=\"true\".*HOST_DOWN.*} [1-9]"));
+                                        .containsPattern(
+                                                "lockstep_shards_moves.blocked=\"true\".*HOST_DOWN.*} [1-9]"));
         await().untilAsserted(() -> assertThat(run("doctor").out()).contains("HOST_DOWN"));
         cluster.host("n1").extension(AdminServer.class).close();
         startHost("c", "n4", nodes(3));
@@ -178,7 +188,7 @@ class ShardsCommandTest {
                             "--into",
                             root.resolve(name + node),
                             backup)
-                    .prints("Created");
+                    .prints("Created", "lockstep shards hosts");
         }
         start(name, hosts, nodes(3));
     }
@@ -212,6 +222,17 @@ class ShardsCommandTest {
                 URI.create(cluster.endpoint(node) + "/metrics").toURL().openStream()) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
+    }
+
+    private int post(String path, String body) throws IOException {
+        var http =
+                (HttpURLConnection)
+                        URI.create(cluster.endpoint(contact) + path).toURL().openConnection();
+        http.setDoOutput(true);
+        http.setRequestProperty("Authorization", "Bearer " + TOKEN);
+        http.setRequestProperty("Content-Type", "application/json");
+        http.getOutputStream().write(body.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
+        return http.getResponseCode();
     }
 
     private Run run(String words, Object... more) {

@@ -41,6 +41,8 @@ class AlertRulesTest {
         List<String> series = scrape().lines().map(line -> line.replace(' ', '{')).toList();
         assertThat(SELECTOR.matcher(Files.readString(RULES)).results())
                 .isNotEmpty()
+                // This example has no shards. ShardsCommandTest checks that series.
+                .filteredOn(selector -> !selector.group(1).equals("lockstep_shards_moves"))
                 .filteredOn(selector -> series.stream().noneMatch(line -> matches(selector, line)))
                 .map(selector -> selector.group())
                 .isEmpty();

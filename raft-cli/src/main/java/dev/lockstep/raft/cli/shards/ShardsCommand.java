@@ -85,7 +85,7 @@ public final class ShardsCommand {
         report.plan(plan, before);
         if (dryRun) {
             output.text("Nothing was changed. Omit --dry-run to set this list.");
-        } else if (!plan.formerHosts().equals(hosts)) {
+        } else if (!plan.formerHosts().equals(hosts) && !wasRestored(before)) {
             output.text(
                     "The list is set. To reverse it: lockstep shards hosts %s%s"
                             .formatted(
@@ -100,6 +100,11 @@ public final class ShardsCommand {
             report.settled(settled, before);
         }
         output.json(plan, "status", settled);
+    }
+
+    /** The former list of a restored set names the hosts of another cluster. */
+    private static boolean wasRestored(ShardSetInfo set) {
+        return set.moves().stream().anyMatch(move -> move.reason().equals("RESTORED"));
     }
 
     private static ShardHostsResult send(Cluster cluster, ShardHostsRequest request) {

@@ -13,6 +13,7 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.QuotaStatus;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.shards.Shards;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.MemoryBudget;
@@ -282,6 +283,12 @@ class MicrometerMetricsTest {
         first.lockWaited(groups.get(0).id(), "LOCK", true, 1);
         first.coordinationStarted(groups.get(0).id()); // registers the lease counters
         first.storeAttached(groups.get(0).id(), new StoreMetrics() {});
+        Shards.builder("s", 1)
+                .machine(
+                        group -> {
+                            throw new AssertionError("no other host runs the set");
+                        })
+                .start(hosts.get(0));
 
         List<String> documented =
                 Files.readAllLines(Path.of("../docs/reference/metrics.md")).stream()

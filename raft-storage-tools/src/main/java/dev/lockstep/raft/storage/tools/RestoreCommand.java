@@ -125,13 +125,17 @@ final class RestoreCommand {
             raised.voters().refuseWitnesses(witnesses, raised.header());
             groups.add(raised);
         }
-        groups.forEach(each -> printPlan(each, placement));
+        RestoredShards shards =
+                new RestoredShards(
+                        groups.stream().map(each -> each.header().group().name()).toList());
+        groups.forEach(each -> printPlan(each, placement, shards));
         placement.warnOfChange(terminal, groups.stream().map(GroupPlan::header).toList());
         if (placement.keeps()) {
             restoreOwnGroups(cluster, placement.self(), groups, yes);
         } else {
             restoreAll(cluster, placement.common(), groups, yes);
         }
+        shards.printAdvice(terminal);
     }
 
     private void restoreOwnGroups(
@@ -254,7 +258,7 @@ final class RestoreCommand {
                         : "; the data comes from " + voters.all().get(0));
     }
 
-    private void printPlan(GroupPlan raised, RestorePlacement placement) {
+    private void printPlan(GroupPlan raised, RestorePlacement placement, RestoredShards shards) {
         RestoreVoters voters = raised.voters();
         BackupHeader header = raised.header();
         terminal.print(
@@ -267,7 +271,9 @@ final class RestoreCommand {
                 header.last());
         if (placement.keeps()) {
             terminal.print("  Its voters will be %s.", voters.all());
-            placement.printOmitted(terminal, header, voters);
+            if (!shards.contains(raised.header().group().name())) {
+                placement.printOmitted(terminal, header, voters);
+            }
         }
         if (!voters.storesData()) {
             return; // the first voter's clock decides the positions
