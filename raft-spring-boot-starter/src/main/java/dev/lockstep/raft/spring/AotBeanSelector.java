@@ -24,6 +24,8 @@ final class AotBeanSelector implements BeanDefinitionRegistryPostProcessor {
                     STARTER,
                     MemberConfiguration.class,
                     new PropertyCondition.Member(),
+                    ShardsConfiguration.class,
+                    new PropertyCondition.Member(),
                     ClientConfiguration.class,
                     new PropertyCondition.Client(),
                     CoordinationConfiguration.class,

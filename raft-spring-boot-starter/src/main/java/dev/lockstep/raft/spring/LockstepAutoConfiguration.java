@@ -25,6 +25,7 @@ import org.springframework.core.env.ConfigurableEnvironment;
     MemberConfiguration.class,
     ClientConfiguration.class,
     CoordinationConfiguration.class,
+    ShardsConfiguration.class,
     TracingConfiguration.class,
     HealthConfiguration.class
 })
@@ -48,7 +49,11 @@ public final class LockstepAutoConfiguration {
         return () -> {
             for (String executor : beans.getBeanNamesForType(Executor.class, false, false)) {
                 for (String resource :
-                        List.of("lockstepHost", "lockstepClient", "lockstepCoordination")) {
+                        List.of(
+                                "lockstepHost",
+                                "lockstepClient",
+                                "lockstepCoordination",
+                                "lockstepShardSets")) {
                     if (beans.containsLocalBean(resource)) {
                         beans.registerDependentBean(resource, executor);
                     }

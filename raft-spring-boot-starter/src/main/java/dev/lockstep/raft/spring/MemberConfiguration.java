@@ -76,7 +76,8 @@ final class MemberConfiguration implements DisposableBean {
     RaftHost lockstepHost(
             Map<String, StateMachine> beans,
             ObjectProvider<MeterRegistry> registries,
-            List<RaftHostCustomizer> customizers)
+            List<RaftHostCustomizer> customizers,
+            List<HostService> services)
             throws IOException {
         Map<String, StateMachine> machines = StateMachineProxies.resolve(beans);
         RaftHost.Builder builder = config.hostBuilder().sharedMembership(true);
@@ -101,8 +102,11 @@ final class MemberConfiguration implements DisposableBean {
                                                         instanceof DurableStateMachine)
                                 .toList());
             }
+            for (HostService service : services) {
+                service.start(host);
+            }
             return host;
-        } catch (RuntimeException e) {
+        } catch (IOException | RuntimeException e) {
             try (host) { // Spring closes only the beans that it has received
                 throw e;
             }

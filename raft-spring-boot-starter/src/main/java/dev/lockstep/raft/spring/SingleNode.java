@@ -36,6 +36,10 @@ final class SingleNode {
 
     private SingleNode() {}
 
+    static boolean is(RaftHost host) {
+        return host.identity().node().value().equals(ID);
+    }
+
     /** Loads a cluster member's configuration, or a single node's if there are no peers. */
     static HostConfig loadOrDefault(EnvironmentSettings settings) {
         HostConfig config = load(settings);
