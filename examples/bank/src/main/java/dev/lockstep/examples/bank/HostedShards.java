@@ -9,15 +9,27 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The ledgers and workers of one host. Close it after the host. */
 final class HostedShards implements Closeable {
+    private static final Logger LOG = LoggerFactory.getLogger(HostedShards.class);
+
     private final List<Ledger> ledgers = new ArrayList<>();
 
     /** Opens the host's replicas and returns their workers, which the caller must poll. */
     List<QueueWorker> open(
             RaftHost host, Path directory, TransferCoordinator transfers, PayoutSaga payouts)
             throws IOException {
+        for (String shard : misplaced(host)) {
+            LOG.warn(
+                    "This host stores {}, but the placement now puts it on {}. No data moves, so"
+                            + " those hosts can found an empty twin of it. Restore the former host"
+                            + " list, or use raft-shards, which moves shards",
+                    shard,
+                    Placement.hostsOf(shard));
+        }
         List<QueueWorker> workers = new ArrayList<>();
         for (String shard : Placement.SHARDS) {
             List<NodeId> voters = Placement.hostsOf(shard);
@@ -34,6 +46,15 @@ final class HostedShards implements Closeable {
             }
         }
         return workers;
+    }
+
+    /** Returns the stored shards that a changed host list has assigned to other hosts. */
+    static List<String> misplaced(RaftHost host) {
+        return host.unopened().stream()
+                .map(replica -> replica.group().name())
+                .filter(Placement.SHARDS::contains)
+                .filter(shard -> !Placement.hostsOf(shard).contains(host.identity().node()))
+                .toList();
     }
 
     @Override

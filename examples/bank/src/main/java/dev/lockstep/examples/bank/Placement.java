@@ -15,7 +15,9 @@ final class Placement {
     /** Changes with the snapshot format: a host of the cluster "bank" would misread ours. */
     static final String CLUSTER = "bank-2";
 
+    /** Another list moves no data, and can found an empty twin of a shard. See raft-shards. */
     static final List<String> HOSTS = List.of("n1", "n2", "n3", "n4", "n5");
+
     static final List<String> SHARDS =
             List.of("shard-1", "shard-2", "shard-3", "shard-4", "shard-5");
     private static final int REPLICAS = 3;
