@@ -75,6 +75,10 @@
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
+            <artifactId>raft-shards</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
             <artifactId>raft-spring-boot-starter</artifactId>
         </dependency>
         <dependency>

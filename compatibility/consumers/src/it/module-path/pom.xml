@@ -40,6 +40,10 @@
             <artifactId>raft-config</artifactId>
         </dependency>
         <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-shards</artifactId>
+        </dependency>
+        <dependency>
             <groupId>org.slf4j</groupId>
             <artifactId>slf4j-simple</artifactId>
             <version>@slf4j.version@</version>
