@@ -23,6 +23,7 @@
         <module>kv</module>
         <module>scheduler</module>
         <module>bank</module>
+        <module>shards</module>
     </modules>
 
     <properties>

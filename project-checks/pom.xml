@@ -96,6 +96,12 @@
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
+            <artifactId>example-shards</artifactId>
+            <version>${project.version}</version>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
             <artifactId>example-scheduler</artifactId>
             <version>${project.version}</version>
             <scope>test</scope>
