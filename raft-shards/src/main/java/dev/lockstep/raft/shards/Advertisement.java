@@ -1,7 +1,10 @@
 package dev.lockstep.raft.shards;
 
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param directory the incarnation of its replica of the directory, or null if none runs
  * @param shard the shard that it offers to receive, or -1
  * @param replica the incarnation of its replica of that shard, or null
+ * @param failing some of the shards whose replicas it cannot open, run or write
  */
 record Advertisement(
         int count,
@@ -20,7 +24,11 @@ record Advertisement(
         boolean hasData,
         @Nullable UUID directory,
         int shard,
-        @Nullable UUID replica) {
+        @Nullable UUID replica,
+        List<Integer> failing) {
+    /** All of a host's attributes share 2,048 bytes. */
+    static final int MAX_FAILING = 8;
+
     private static final String NONE = "-";
 
     String encode() {
@@ -32,14 +40,17 @@ record Advertisement(
                 hasData ? "1" : "0",
                 Objects.toString(directory, NONE),
                 Integer.toString(shard),
-                Objects.toString(replica, NONE));
+                Objects.toString(replica, NONE),
+                failing.isEmpty()
+                        ? NONE
+                        : failing.stream().map(String::valueOf).collect(Collectors.joining(",")));
     }
 
     /** Returns null for a missing or malformed attribute. Further fields are ignored. */
     static @Nullable Advertisement decode(@Nullable String text) {
         String[] fields = text == null ? new String[0] : text.split(" ", -1);
         try {
-            return fields.length < 7
+            return fields.length < 8
                     ? null
                     : new Advertisement(
                             Integer.parseInt(fields[0]),
@@ -48,7 +59,12 @@ record Advertisement(
                             fields[3].equals("1"),
                             optional(fields[4]),
                             Integer.parseInt(fields[5]),
-                            optional(fields[6]));
+                            optional(fields[6]),
+                            fields[7].equals(NONE)
+                                    ? List.of()
+                                    : Stream.of(fields[7].split(","))
+                                            .map(Integer::valueOf)
+                                            .toList());
         } catch (IllegalArgumentException e) {
             return null;
         }

@@ -82,6 +82,14 @@ final class Controller implements GroupManager {
                     "this host stores shards of '%s' but not the group %s, and has no peer to get it from. Nothing was changed. Restore that group too, or list the other hosts as peers"
                             .formatted(names.set(), directoryName));
         }
+        if (!files.isEmpty() && !startedWithShards && !logs.contains(directoryName)) {
+            throw new IllegalStateException(
+                    "this host has no log of '%s', but its directory for stores holds %d of the shards, such as %s. They may be another host's, or the last copies. Nothing was changed. Correct the directories or, if the log is lost for good, move these stores away"
+                            .formatted(
+                                    names.set(),
+                                    files.size(),
+                                    names.group(files.iterator().next())));
+        }
         loop = new ControlLoop(self, host.manage("shards-" + names.set(), this), this::round);
         shards = new LocalShards(host, names, settings.stores(), loop);
         startedNanos = loop.nowNanos();
@@ -170,7 +178,8 @@ final class Controller implements GroupManager {
                                 startedWithShards || (known != null && refusal == null),
                                 incarnation(directory.group()),
                                 offered == null ? -1 : offered.number,
-                                replica)
+                                replica,
+                                shards.failing(Advertisement.MAX_FAILING))
                         .encode();
         if (!text.equals(advertised)) {
             host.advertise(names.attribute(), text);
@@ -329,8 +338,33 @@ final class Controller implements GroupManager {
                                         failure,
                                         "Remove the cause. The host keeps trying."))
                 .forEach(findings::add);
+        DirectoryState state = directory.state();
+        if (state != null) {
+            addWarnings(state, findings);
+        }
         findings.addAll(new StatusView(settings, directory, hosts()).findings(self));
         return findings;
+    }
+
+    private void addWarnings(DirectoryState state, List<HostFinding> findings) {
+        List<String> strays = shards.strays(state);
+        if (!strays.isEmpty()) {
+            findings.add(
+                    HostFinding.warning(
+                            StatusView.CHECK,
+                            "%s has the stores of %d shards without their logs, such as %s"
+                                    .formatted(self, strays.size(), strays.get(0)),
+                            "Delete them if the shards are healthy, and no other host uses them."));
+        }
+        if (host.peers().size() == 1
+                && state.layout().hosts().stream().anyMatch(each -> !each.node().equals(self))) {
+            findings.add(
+                    HostFinding.warning(
+                            StatusView.CHECK,
+                            "%s has no other peer, so after losing its disk it would create '%s' again, empty"
+                                    .formatted(self, names.set()),
+                            "Add the set's other hosts to its peers."));
+        }
     }
 
     /** A rolling restart must not continue past a host that lacks a replica that counts. */

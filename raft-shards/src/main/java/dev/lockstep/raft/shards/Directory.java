@@ -33,15 +33,27 @@ final class Directory {
     private boolean proposing;
     private boolean reopening;
 
+    /** Whether this host is a founder whose replica only joins until all peers are connected. */
+    private boolean defersBootstrap;
+
     private record Replica(RaftGroup group, DirectoryMachine machine, Mover mover) {}
 
-    /** Opens the replica. A host that stores a part of the set never bootstraps the directory. */
+    /**
+     * Opens the replica. A host that stores a part of the set never bootstraps the directory.
+     * Several founders would bootstrap without the other peers, which may have the set.
+     */
     Directory(RaftHost host, ShardSettings settings, ControlLoop loop, boolean isStored) {
         this.host = host;
         this.settings = settings;
         this.loop = loop;
         boolean joins = isStored || !settings.mayCreate();
-        replica = open(joins ? LocalShards.contacts(host) : settings.initialHosts());
+        List<NodeId> founders = settings.initialHosts();
+        defersBootstrap =
+                !joins
+                        && founders.size() > 1
+                        && founders.contains(loop.self())
+                        && !founders.containsAll(host.peers());
+        replica = open(joins || defersBootstrap ? LocalShards.contacts(host) : founders);
     }
 
     private Replica open(List<NodeId> initialVoters) {
@@ -102,6 +114,11 @@ final class Directory {
         DirectoryState state = state();
         if (status.role() == Role.HALTED) {
             rejoin(status, hosts);
+        } else if (defersBootstrap && group().history().isEmpty()) {
+            if (absentPeers(hosts).isEmpty() && hosts.anyWithData() == null) {
+                defersBootstrap = false;
+                reopen(settings.initialHosts());
+            }
         } else if (committed != null && isCurrent() && state == null) {
             create(Nodes.of(committed.membership().voters()), hosts);
         } else if (committed != null && isCurrent() && state != null) {
@@ -120,13 +137,22 @@ final class Directory {
                 && group().history().isEmpty()
                 && hosts.anyWithData() != null) {
             reopening = true; // once, because other causes would halt it again
-            group().close();
-            loop.then(
-                    group().stopped(),
-                    () -> {},
-                    none -> replica = open(LocalShards.contacts(host)),
-                    cause -> LOG.warn("{} did not close", group().id(), cause));
+            defersBootstrap = false;
+            reopen(LocalShards.contacts(host));
         }
+    }
+
+    private void reopen(List<NodeId> initialVoters) {
+        group().close();
+        loop.then(
+                group().stopped(),
+                () -> {},
+                none -> replica = open(initialVoters),
+                cause -> LOG.warn("{} did not close", group().id(), cause));
+    }
+
+    List<NodeId> absentPeers(HostView hosts) {
+        return Nodes.without(host.peers(), hosts.connected());
     }
 
     /**
@@ -134,7 +160,7 @@ final class Directory {
      * exist on any other peer, so every peer must be connected and none may know the set.
      */
     private void create(List<NodeId> founders, HostView hosts) {
-        List<NodeId> absent = Nodes.without(host.peers(), hosts.connected());
+        List<NodeId> absent = absentPeers(hosts);
         List<NodeId> differing =
                 founders.stream().filter(node -> !hasSameSettings(hosts.of(node))).toList();
         if (!absent.isEmpty()) {

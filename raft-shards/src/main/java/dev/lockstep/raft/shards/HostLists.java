@@ -10,6 +10,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /** Checks, plans and sets host lists. Thread-safe. */
 final class HostLists {
@@ -66,7 +67,12 @@ final class HostLists {
             throw refused(names.otherCount(state.count()));
         }
         Layout old = state.layout();
-        boolean staysOnOneHost = nodes.size() == 1 && old.hosts().size() == 1;
+        // A restore can give the shards more voters than the list has hosts.
+        boolean staysOnOneHost =
+                nodes.size() == 1
+                        && old.hosts().size() == 1
+                        && IntStream.range(0, state.count())
+                                .allMatch(shard -> state.voters(shard).size() == 1);
         if (nodes.size() < old.replicas() && !staysOnOneHost) {
             throw refused(
                     "each shard has %d replicas, which need as many hosts, but the list has only %s"

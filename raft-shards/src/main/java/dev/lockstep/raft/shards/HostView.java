@@ -64,6 +64,11 @@ final class HostView {
         return null;
     }
 
+    /** Returns whether both hosts name the same zone. */
+    boolean shareZone(NodeId one, NodeId other) {
+        return host.zone(one).isPresent() && host.zone(one).equals(host.zone(other));
+    }
+
     /** Returns a host's entry for a layout, or null unless it runs the set. */
     Layout.@Nullable Host describe(NodeId node) {
         Advertisement theirs = of(node);

@@ -62,6 +62,11 @@ final class LocalShard {
                 && !known.membership().isVoter(self);
     }
 
+    boolean isFailing() {
+        GroupStatus status = group.status();
+        return !leaving && (status.role() == Role.HALTED || status.diskFull() != null);
+    }
+
     /**
      * Returns whether a leader has reported a committed configuration that omits this node, and
      * that this replica's log cannot contradict. That covers the replicas for which {@link

@@ -13,6 +13,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,8 +36,8 @@ final class LocalShards {
     /** The shards that have a log here, but are not open. */
     private final Set<Integer> stored = new TreeSet<>();
 
-    /** The shards that have files here, but no log. */
-    private final Set<Integer> orphans = new TreeSet<>();
+    /** The shards that have files here, but no log. Unmarked ones may be needed, and stay. */
+    private final Set<Integer> orphans = new ConcurrentSkipListSet<>();
 
     private final Map<Integer, Failure> failures = new ConcurrentSkipListMap<>();
 
@@ -73,14 +75,34 @@ final class LocalShards {
         return failures.values().stream().map(Failure::message).toList();
     }
 
+    /** Returns the first shards that this host cannot open, run or write. */
+    List<Integer> failing(int limit) {
+        return Stream.concat(
+                        failures.keySet().stream(),
+                        all().stream().filter(LocalShard::isFailing).map(local -> local.number))
+                .limit(limit)
+                .toList();
+    }
+
+    /** Returns the groups that have files here, but neither a log nor a place in the layout. */
+    List<String> strays(DirectoryState state) {
+        return orphans.stream()
+                .filter(shard -> shard < state.count() && !state.wanted(shard).contains(self))
+                .filter(shard -> !failures.containsKey(shard))
+                .map(names::group)
+                .toList();
+    }
+
     /** Opens and deletes replicas. The state is null unless the directory is current. */
     void reconcile(@Nullable DirectoryState state, HostView hosts) {
         for (int shard : List.copyOf(stored)) {
             attempt(shard, "opened", () -> reopen(shard));
         }
         for (int shard : List.copyOf(orphans)) {
-            if (stores.isMarked(names.group(shard)) || isUnneeded(shard, state, hosts)) {
+            if (stores.isMarked(names.group(shard))) {
                 attempt(shard, "deleted", () -> deleteFiles(shard));
+            } else if (!stores.exists(names.group(shard))) {
+                orphans.remove(shard);
             }
         }
         for (LocalShard local : open.values()) {
@@ -102,16 +124,6 @@ final class LocalShards {
                 && !open.containsKey(shard)
                 && !state.wanted(shard).contains(self)
                 && state.report(shard) != null;
-    }
-
-    /** Files without a log are kept until the shard has all of its voters elsewhere. */
-    private boolean isUnneeded(int shard, @Nullable DirectoryState state, HostView hosts) {
-        Report report = state == null ? null : state.report(shard);
-        return state != null
-                && report != null
-                && report.conformsTo(state.layout())
-                && !report.lists(self)
-                && report.voters().stream().allMatch(v -> hosts.isAdmitted(v, state.layout()));
     }
 
     private void review(LocalShard local, @Nullable DirectoryState state) {
@@ -213,10 +225,14 @@ final class LocalShards {
                 },
                 cause -> {
                     fail(local.number, "deleted", cause);
-                    forget(
-                            local,
-                            host.unopened().stream().anyMatch(r -> r.group().name().equals(name)));
+                    forget(local, hasLog(name));
                 });
+    }
+
+    /** A replica that has failed to stop still counts as open. */
+    private boolean hasLog(String name) {
+        return host.group(name) != null
+                || host.unopened().stream().anyMatch(each -> each.group().name().equals(name));
     }
 
     private void forget(LocalShard local, boolean hasLog) {

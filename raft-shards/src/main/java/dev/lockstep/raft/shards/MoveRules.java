@@ -108,13 +108,13 @@ final class MoveRules {
                 return change(MembershipChange.builder().remove(node.value()));
             }
         }
-        NodeId leaving = firstToLeave();
         for (NodeId node : Nodes.without(learners, Nodes.of(members.joining()))) {
             if (goal.voters().contains(node) && isHealthy(node)) {
                 MembershipChange.Builder promotion =
                         MembershipChange.builder().promote(node.value());
                 // A change must keep one voter, so a sole voter leaves in a step of its own.
                 boolean swaps = voters.size() >= goal.voters().size() && voters.size() > 1;
+                NodeId leaving = firstToLeave(node);
                 return swaps && leaving != null
                         ? dismiss(leaving, promotion, mayTransfer)
                         : change(promotion);
@@ -134,6 +134,7 @@ final class MoveRules {
         if (wait != null) {
             return wait;
         }
+        NodeId leaving = firstToLeave(null);
         return leaving == null
                 ? new Done()
                 : dismiss(leaving, MembershipChange.builder(), mayTransfer);
@@ -146,10 +147,16 @@ final class MoveRules {
                         || (goal.voters().contains(node) && hosts.isAdmitted(node, goal.layout())));
     }
 
-    /** Chooses a voter that has failed before one that works, and the leader last. */
-    private @Nullable NodeId firstToLeave() {
+    /** Prefers a voter that has failed, then one in its successor's zone, then a follower. */
+    private @Nullable NodeId firstToLeave(@Nullable NodeId successor) {
         return Nodes.without(voters, goal.voters()).stream()
-                .min(Comparator.comparing(this::keepsUp).thenComparing(self::equals))
+                .min(
+                        Comparator.comparing(this::keepsUp)
+                                .thenComparing(
+                                        node ->
+                                                successor == null
+                                                        || !hosts.shareZone(node, successor))
+                                .thenComparing(self::equals))
                 .orElse(null);
     }
 
@@ -184,7 +191,8 @@ final class MoveRules {
     }
 
     private @Nullable Wait obstacleOn(NodeId node) {
-        if (hosts.of(node) == null) {
+        Advertisement theirs = hosts.of(node);
+        if (theirs == null) {
             return new Wait(
                     ShardStatus.Reason.HOST_DOWN,
                     node + " is not connected to the leader " + self + ", or does not run the set",
@@ -192,6 +200,12 @@ final class MoveRules {
         }
         if (!hosts.isAdmitted(node, goal.layout())) {
             return new Wait(ShardStatus.Reason.DISK_LOST, lostDisk(node), false);
+        }
+        if (theirs.failing().contains(goal.shard())) {
+            return new Wait(
+                    ShardStatus.Reason.REFUSED,
+                    "the replica on " + node + " does not open, has halted, or has a full disk",
+                    false);
         }
         if (members.on(node) == null) {
             return new Wait(

@@ -112,13 +112,14 @@ public record ShardStatus(
         /** A wanted host runs with another directory than when the list was set. */
         DISK_LOST(
                 "If the host's data is gone for good, set the host list again. Otherwise restart it with its data."),
-        /** The group refused a membership change, which is being retried. */
-        REFUSED("If this lasts, check the findings of the group's members."),
+        /** A wanted host cannot run its replica, or the group refused a membership change. */
+        REFUSED("If this lasts, check the findings of the group's present and wanted hosts."),
         /** The group has no known leader. */
         NO_LEADER(
                 "Start a majority of the group's voters. If they are gone for good, recover the group."),
         /** The shard has yet to be founded, which needs all of its first hosts. */
-        NOT_FOUNDED("Start all of the initial hosts."),
+        NOT_FOUNDED(
+                "Start all of the initial hosts. If one is lost for good, delete the new set on all hosts and start again."),
         /** The directory has no leader. Shards serve, but none moves. */
         NO_DIRECTORY(
                 "Start a majority of the directory's voters. If they are gone for good, recover that group."),

@@ -61,6 +61,10 @@ final class ShardStores {
         }
     }
 
+    boolean exists(String group) {
+        return root != null && Files.exists(root.resolve(group));
+    }
+
     boolean isMarked(String group) {
         return root != null && Files.exists(root.resolve(group + MARKER));
     }

@@ -234,7 +234,7 @@ public final class Shards extends ShardClient {
          * @throws IllegalArgumentException if there is no factory, or there are fewer initial hosts
          *     than replicas
          * @throws IllegalStateException if the host stores the set with another count, already runs
-         *     it, or lists witnesses
+         *     it, lists witnesses, or has stores of the set but none of its logs
          * @throws IOException if a store cannot be opened; close the host then
          */
         public Shards start(RaftHost host, Function<String, ? extends GroupClient> groups)

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -86,7 +87,10 @@ final class StatusView {
 
     private String noDirectory() {
         Fault fault = directory.group().status().fault();
-        return "this host follows no leader of the directory" + (fault == null ? "" : ": " + fault);
+        List<NodeId> absent = directory.absentPeers(hosts);
+        return "this host follows no leader of the directory"
+                + (absent.isEmpty() ? "" : ", and the peers " + absent + " are not connected")
+                + (fault == null ? "" : ": " + fault);
     }
 
     private ShardStatus.Shard directoryGroup() {
@@ -166,7 +170,7 @@ final class StatusView {
             return move(shard, ShardStatus.Reason.RESTORED, "nothing moves after a restore");
         }
         if (report == null) {
-            return move(shard, ShardStatus.Reason.NOT_FOUNDED, "it has not had a leader yet");
+            return move(shard, ShardStatus.Reason.NOT_FOUNDED, notFounded(shard.number()));
         }
         if (shard.leader() == null) {
             return move(
@@ -174,9 +178,28 @@ final class StatusView {
                     ShardStatus.Reason.NO_LEADER,
                     "no leader is known among " + shard.voters());
         }
+        Advertisement leaders = hosts.of(shard.leader());
+        if (leaders != null && leaders.directory() == null) {
+            return move(
+                    shard,
+                    ShardStatus.Reason.NO_DIRECTORY,
+                    "its leader " + shard.leader() + " runs no replica of the directory");
+        }
         return report.version() == layout.version() && report.reason() != null
                 ? move(shard, report.reason(), report.detail())
                 : move(shard, ShardStatus.Reason.QUEUED, "its leader has yet to report");
+    }
+
+    private String notFounded(int shard) {
+        DirectoryState known = Objects.requireNonNull(state);
+        List<NodeId> missing =
+                known.founders(shard).stream()
+                        .filter(founder -> !hosts.isAdmitted(founder, known.founding()))
+                        .toList();
+        return "it has not had a leader yet"
+                + (missing.isEmpty()
+                        ? ""
+                        : "; its first hosts " + missing + " are down, or have lost their disks");
     }
 
     private static ShardStatus.Move move(

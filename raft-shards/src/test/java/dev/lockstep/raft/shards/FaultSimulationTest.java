@@ -80,8 +80,8 @@ class FaultSimulationTest {
             case CRASH_ALL -> hosts.all().forEach(hosts::crash);
             case ISOLATE_LEADER -> hosts.isolate(List.of(leader));
             case ISOLATE_SOURCE -> hosts.isolate(List.of("n1"));
-            case WIPE_RECEIVER -> run.loseDisk("n4");
-            case WIPE_STAYING -> run.loseDisk("n3");
+            case WIPE_RECEIVER -> assertThat(run.loseDisk("n4")).isTrue();
+            case WIPE_STAYING -> assertThat(run.loseDisk("n3")).isTrue();
             case RESTORE_SAME -> run.restore(List.of());
             case RESTORE_ELSEWHERE ->
                     run.restore(run.random.pick(List.of(nodes(4, 4), nodes(1, 4))));

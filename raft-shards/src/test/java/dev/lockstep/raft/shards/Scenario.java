@@ -63,9 +63,33 @@ final class Scenario {
                 var unusedSnapshot = leader.snapshot();
             }
         }
+        read(shard, Set.copyOf(values));
         if (writing) {
             long millis = random.chance(0.02) ? 4000 : random.nextInt(100);
             hosts.time.after(TimeUnit.MILLISECONDS.toNanos(millis), "write", this::write);
+        }
+    }
+
+    /** Reads on any host with a replica, including one that is arriving or has left. */
+    private void read(int shard, Set<Long> expected) {
+        String node = hosts.all().get((int) (lastValue % hosts.all().size()));
+        String name = hosts.groupName(shard);
+        RaftGroup replica = hosts.isRunning(node) ? hosts.host(node).group(name) : null;
+        if (replica != null) {
+            var unused =
+                    replica.read(Payload.EMPTY)
+                            .thenAccept(
+                                    response -> {
+                                        if (!Set.copyOf(Tally.parse(response))
+                                                .containsAll(expected)) {
+                                            hosts.time.fail(
+                                                    new AssertionError(
+                                                            "stale read of "
+                                                                    + name
+                                                                    + " on "
+                                                                    + node));
+                                        }
+                                    });
         }
     }
 
@@ -83,11 +107,13 @@ final class Scenario {
         }
     }
 
-    /** Loses a disk, unless a group could not survive that. */
-    void loseDisk(String node) {
-        if (hosts.invariants.mayLoseDisk(hosts.count + 1)) {
+    /** Loses a disk, unless a group could not survive that. Returns whether it did. */
+    boolean loseDisk(String node) {
+        boolean survives = hosts.invariants.mayLoseDisk(hosts.count + 1);
+        if (survives) {
             hosts.wipe(node);
         }
+        return survives;
     }
 
     /** Backs up each group at another instant, and restores onto the given or the same voters. */

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.Configuration;
-import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.AutopilotOptions;
 import dev.lockstep.raft.shards.ShardStatus.Reason;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -82,24 +82,16 @@ class ShardsTest {
 
         assertThat(configurations(hosts)).isEqualTo(before);
         assertThat(hosts.isReady(learner)).isFalse();
-        assertThat(alarms(hosts)).singleElement().asString().contains("DISK_LOST", learner);
+        assertThat(hosts.alarms()).singleElement().asString().contains("DISK_LOST", learner);
 
         hosts.move(learner, nodes(1, 6));
         hosts.await("it is ready", () -> hosts.isReady(learner));
         assertThat(hosts.held(learner)).hasSize(2);
-        assertThat(alarms(hosts)).isEmpty();
+        assertThat(hosts.alarms()).isEmpty();
     }
 
     private static List<Configuration> configurations(SimulatedHosts hosts) {
         return IntStream.range(0, hosts.count).mapToObj(i -> hosts.leader(i).members()).toList();
-    }
-
-    private static List<String> alarms(SimulatedHosts hosts) {
-        return hosts.running().stream()
-                .flatMap(node -> hosts.host(node).findings().stream())
-                .filter(finding -> finding.check().equals("shards") && finding.isAlarm())
-                .map(HostFinding::message)
-                .toList();
     }
 
     @Test
@@ -129,6 +121,12 @@ class ShardsTest {
         assertThatThrownBy(() -> shards.setHosts(List.of("n1", "n1", "n2")))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> hosts.join(hosts.leader(-1).propose(Payload.of(1))))
+                .hasMessageContaining("takes no commands");
+        assertThatThrownBy(
+                        () ->
+                                hosts.join(
+                                        hosts.join(hosts.leader(-1).openSession())
+                                                .propose(Payload.of(1))))
                 .hasMessageContaining("takes no commands");
         assertThat(hosts.join(shards.plan(nodes(1, 4))).copies()).isEqualTo(3);
         hosts.pass(3000);
@@ -301,33 +299,18 @@ class ShardsTest {
     }
 
     @Test
-    void filesOfALostLogStayUntilTheShardIsCompleteElsewhere(@TempDir Path root) {
-        SimulatedHosts hosts = new SimulatedHosts(14, 1);
-        hosts.set = node -> Shards.builder("s", 1).store(root.resolve(node), dir -> new Tally());
-        hosts.found(3).add(4, 4);
-        hosts.wipe("n1");
-        hosts.start("n1");
-        hosts.pass(20_000);
-        assertThat(root.resolve("n1/s-0-of-1")).exists();
-
-        hosts.move("n2", nodes(2, 4));
-
-        hosts.await("n1 is empty", () -> !Files.exists(root.resolve("n1/s-0-of-1")));
-    }
-
-    @Test
     void failingFactoryIsReportedAndRetried() {
         SimulatedHosts hosts = new SimulatedHosts(15, 1).found(3);
         AtomicBoolean broken = new AtomicBoolean(true);
         hosts.set = node -> Shards.builder("s", 1).machine(g -> broken.get() ? null : new Tally());
         hosts.add(4, 4).join(hosts.shards("n2").setHosts(nodes(2, 4)));
         hosts.pass(3000);
-        assertThat(alarms(hosts)).singleElement().asString().contains("could not be opened on n4");
+        assertThat(hosts.alarms()).anyMatch(alarm -> alarm.contains("could not be opened on n4"));
 
         broken.set(false);
 
         hosts.settle("n2");
-        assertThat(alarms(hosts)).isEmpty();
+        assertThat(hosts.alarms()).isEmpty();
     }
 
     @Test
@@ -391,6 +374,19 @@ class ShardsTest {
         return IntStream.range(0, hosts.count)
                 .mapToObj(i -> hosts.leader(i).status().term())
                 .toList();
+    }
+
+    @Test
+    void setsWhoseNamesOverlapStayApart() throws IOException {
+        SimulatedHosts hosts = new SimulatedHosts(22, 1).found(1);
+        Shards.Builder other = Shards.builder("s-0-of-1", 2).machine(group -> new Tally());
+        hosts.join(other.start(hosts.host("n1")).awaitReady());
+        hosts.crash("n1");
+        hosts.start("n1");
+        hosts.join(other.start(hosts.host("n1")).awaitReady());
+
+        assertThat(hosts.held("n1")).contains("s-0-of-1", "s-0-of-1-0-of-2", "s-0-of-1-1-of-2");
+        hosts.settle("n1");
     }
 
     @Test

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.shards;
 
 import dev.lockstep.raft.model.ClusterId;
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
@@ -101,14 +102,25 @@ final class SimulatedHosts {
     }
 
     void start(String node) {
+        startHost(node);
+        startSet(node);
+    }
+
+    void startSet(String node) {
         try {
-            Shards unused = set.apply(node).start(startHost(node));
+            Shards unused = set.apply(node).start(host(node));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    RaftHost startHost(String node) throws IOException {
+    /** Starts a host that does not run the set yet. */
+    void startHost(String node, List<String> peers) {
+        machines.computeIfAbsent(node, Machine::new).peers = peers;
+        startHost(node);
+    }
+
+    void startHost(String node) {
         Machine machine = machines.get(node);
         machine.process =
                 new SimulatedProcess(time, machine.clock, SchedulingDelays.CALM, node, processes++);
@@ -133,8 +145,11 @@ final class SimulatedHosts {
         if (!zones.apply(node).isEmpty()) {
             builder.zone(zones.apply(node));
         }
-        machine.host = hostSettings.apply(builder).start();
-        return machine.host;
+        try {
+            machine.host = hostSettings.apply(builder).start();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private Storage storage(Machine machine) {
@@ -210,6 +225,19 @@ final class SimulatedHosts {
 
     RaftHost host(String node) {
         return machines.get(node).host;
+    }
+
+    SimulatedDisk disk(String node) {
+        return machines.get(node).disk;
+    }
+
+    /** Returns the messages of the sets' warnings and critical findings on all running hosts. */
+    List<String> alarms() {
+        return running().stream()
+                .flatMap(node -> host(node).findings().stream())
+                .filter(finding -> finding.check().equals("shards") && finding.isAlarm())
+                .map(HostFinding::message)
+                .toList();
     }
 
     Shards shards(String node) {
