@@ -118,8 +118,7 @@ public record ShardStatus(
         NO_LEADER(
                 "Start a majority of the group's voters. If they are gone for good, recover the group."),
         /** The shard has yet to be founded, which needs all of its first hosts. */
-        NOT_FOUNDED(
-                "Start all of the initial hosts. If one is lost for good, delete the new set on all hosts and start again."),
+        NOT_FOUNDED("Start all of the initial hosts, with their data directories."),
         /** The directory has no leader. Shards serve, but none moves. */
         NO_DIRECTORY(
                 "Start a majority of the directory's voters. If they are gone for good, recover that group."),

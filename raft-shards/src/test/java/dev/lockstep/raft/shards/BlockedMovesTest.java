@@ -45,14 +45,14 @@ class BlockedMovesTest {
                                                 new Tally(
                                                         broken.get()
                                                                 && node.equals("n4")
-                                                                && group.equals("s-0-of-3")));
+                                                                && group.equals("s-1-of-3")));
         hosts.found(3).add(4, 4);
-        hosts.join(hosts.leader(0).propose(Payload.of(7)));
+        hosts.join(hosts.leader(1).propose(Payload.of(7)));
         hosts.join(hosts.shards("n2").setHosts(nodes(2, 4)));
         hosts.pass(20_000);
 
         assertBlockedBy("n4", shardMoves(hosts, "n2"));
-        assertThat(hosts.held("n1")).containsExactly("s-0-of-3");
+        assertThat(hosts.held("n1")).containsExactly("s-1-of-3");
 
         broken.set(false);
         hosts.crash("n4");

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.shards;
 
 import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.ReplicaId;
@@ -35,6 +36,7 @@ final class Invariants {
     private final Set<List<Object>> seen = new HashSet<>();
 
     int replicas = 3;
+    boolean failsRemovals;
 
     /** Whether a second directory may be founded, which is harmless while it stays empty. */
     boolean ignoresDirectory;
@@ -108,6 +110,9 @@ final class Invariants {
                             new Class<?>[] {LogStore.class},
                             (proxy, method, arguments) -> {
                                 if (method.getName().equals("remove")) {
+                                    if (failsRemovals) {
+                                        throw new DiskFullException("injected");
+                                    }
                                     deleting(store, (GroupId) arguments[0]);
                                 }
                                 try {

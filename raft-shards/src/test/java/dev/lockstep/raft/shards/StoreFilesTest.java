@@ -73,6 +73,46 @@ class StoreFilesTest {
     }
 
     @Test
+    void filesStayForAsLongAsTheirLog() throws IOException {
+        SimulatedHosts hosts = withStores(node -> node).found(3).add(4, 4);
+        Path data = Files.createFile(root.resolve("n1/s-0-of-1/data"));
+        hosts.invariants.failsRemovals = true;
+        hosts.join(hosts.shards("n2").setHosts(nodes(2, 4)));
+
+        hosts.await(
+                "the deletion fails", () -> hosts.alarms().toString().contains("not be deleted"));
+        assertThat(data).exists();
+        assertThat(root.resolve("n1/s-0-of-1.removed")).exists();
+
+        hosts.invariants.failsRemovals = false;
+        hosts.await("n1 is empty", () -> root.resolve("n1").toFile().list().length == 0);
+        assertThat(hosts.held("n1")).isEmpty();
+    }
+
+    @Test
+    void interruptedDeletionIsFinishedAfterARestart() throws IOException {
+        SimulatedHosts hosts = withStores(node -> node).found(3).add(4, 4);
+        hosts.crash("n4");
+        Files.createDirectories(root.resolve("n4/s-0-of-1/rest"));
+        Files.createFile(root.resolve("n4/s-0-of-1.removed"));
+
+        hosts.start("n4");
+
+        hosts.await("n4 is empty", () -> root.resolve("n4").toFile().list().length == 0);
+    }
+
+    @Test
+    void shardThatTheApplicationClosesIsReopenedWithItsFiles() throws IOException {
+        SimulatedHosts hosts = withStores(node -> node).found(3);
+        Path data = Files.createFile(root.resolve("n1/s-0-of-1/data"));
+        hosts.host("n1").group("s-0-of-1").close();
+        hosts.pass(5000);
+
+        assertThat(hosts.host("n1").group("s-0-of-1").hasBeenReady()).isTrue();
+        assertThat(data).exists();
+    }
+
+    @Test
     void markerBesideALogDeletesNothing() throws IOException {
         SimulatedHosts hosts = withStores(node -> node).found(3);
         hosts.crash("n1");
