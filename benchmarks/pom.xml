@@ -56,6 +56,10 @@
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
+            <artifactId>raft-shards</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
             <artifactId>raft-admin</artifactId>
         </dependency>
         <dependency>
