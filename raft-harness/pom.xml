@@ -29,7 +29,7 @@
             <groupId>com.google.code.gson</groupId>
             <artifactId>gson</artifactId>
         </dependency>
-        <!-- For the lock and watch workloads only. -->
+        <!-- For the lock, watch and shards workloads only. -->
         <dependency>
             <groupId>dev.lockstep</groupId>
             <artifactId>raft-coordination</artifactId>
@@ -40,10 +40,16 @@
             <artifactId>raft-client</artifactId>
             <optional>true</optional>
         </dependency>
-        <!-- For the rocksdb workload only. -->
+        <!-- For the rocksdb and shards workloads only. -->
         <dependency>
             <groupId>dev.lockstep</groupId>
             <artifactId>raft-rocksdb</artifactId>
+            <optional>true</optional>
+        </dependency>
+        <!-- For the shards workload only. -->
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-shards</artifactId>
             <optional>true</optional>
         </dependency>
         <!-- For the container backend only. -->

@@ -22,7 +22,7 @@ final class ReplicaComparison {
         boolean allResponded;
         do {
             allResponded = true;
-            for (String node : cluster.nodes()) {
+            for (String node : cluster.application().nodesInService(cluster.nodes())) {
                 try {
                     Optional<String> digest =
                             cluster.application().stateDigest(cluster.clientAddress(node));

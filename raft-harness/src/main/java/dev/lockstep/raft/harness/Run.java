@@ -160,12 +160,13 @@ final class Run {
     private boolean start(Cluster cluster, List<Nemesis> nemeses)
             throws IOException, InterruptedException {
         boolean upgrades = nemeses.stream().anyMatch(Nemesis::needsPreviousVersion);
-        for (String node : plan.nodes()) {
+        List<String> nodes = nodesInService();
+        for (String node : nodes) {
             cluster.setVersion(node, upgrades ? Version.PREVIOUS : Version.CURRENT);
             cluster.start(node);
         }
         Deadline deadline = new Deadline(plan.recoveryTimeout());
-        for (String node : plan.nodes()) {
+        for (String node : nodes) {
             while (!cluster.isReady(node)) {
                 if (!cluster.unexpectedExits().isEmpty() || !deadline.awaitRetry()) {
                     findings.add(
@@ -177,6 +178,10 @@ final class Run {
             }
         }
         return true;
+    }
+
+    private List<String> nodesInService() {
+        return plan.application().nodesInService(plan.nodes());
     }
 
     private void injectFaults(
@@ -213,7 +218,7 @@ final class Run {
 
     /** After a failure, reads from the nodes that still serve: they may reveal a lost write. */
     private void finish(Cluster cluster, Load clients) throws InterruptedException {
-        List<String> nodes = plan.nodes();
+        List<String> nodes = nodesInService();
         if (findings.report().result() != Result.PASSED) {
             attempt(() -> heal(cluster));
             nodes = nodes.stream().filter(cluster::isReady).toList();
@@ -224,7 +229,7 @@ final class Run {
                                 ? "Waiting for the clients to finish"
                                 : "Reading every key on " + nodes.size() + " nodes");
         clients.finish(nodes, plan.recoveryTimeout());
-        if (nodes.equals(plan.nodes())) {
+        if (nodes.equals(nodesInService())) {
             ReplicaComparison.addTo(findings, cluster, plan.recoveryTimeout());
         }
     }

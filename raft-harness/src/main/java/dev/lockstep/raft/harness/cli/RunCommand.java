@@ -8,6 +8,7 @@ import dev.lockstep.raft.harness.kv.KvImage;
 import dev.lockstep.raft.harness.nemesis.Nemeses;
 import dev.lockstep.raft.harness.nemesis.Nemesis;
 import dev.lockstep.raft.harness.rocksdb.RocksApplication;
+import dev.lockstep.raft.harness.rocksdb.ShardsApplication;
 import dev.lockstep.raft.harness.workload.Scenario;
 import dev.lockstep.raft.harness.workload.Workloads;
 import java.io.File;
@@ -28,8 +29,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * A run against the key-value server, the coordination service or the RocksDB store of this
- * repository.
+ * A run against the key-value server, the coordination service, the RocksDB store or the shards of
+ * this repository.
  */
 @Command(
         name = "raft-harness/run",
@@ -55,7 +56,8 @@ final class RunCommand implements Callable<Integer> {
                 "For examples/kv, any of register, counter, set and append, with commas (all).",
                 "Add bank to test transactions; it excludes the upgrade nemesis.",
                 "For raft-coordination, lock, watch or both.",
-                "For raft-rocksdb, rocksdb; it adds the nemesis kill-in-transfer."
+                "For raft-rocksdb, rocksdb; it adds the nemesis kill-in-transfer.",
+                "For raft-shards, shards; it chooses its own nodes and faults."
             })
     private String workload = "all";
 
@@ -145,6 +147,9 @@ final class RunCommand implements Callable<Integer> {
         if (workloadNames().contains("rocksdb")) {
             return runRocksDb();
         }
+        if (workloadNames().contains("shards")) {
+            return runShards();
+        }
         List<Nemesis> nemeses = Nemeses.parse(nemesis);
         List<Scenario> scenarios = scenarios();
         if (!scenarios.isEmpty()) {
@@ -166,15 +171,31 @@ final class RunCommand implements Callable<Integer> {
         return Stream.of(workload.split(",", -1)).map(String::strip).distinct().toList();
     }
 
-    private int runRocksDb() throws IOException, InterruptedException {
+    private void requireOwnProcesses(String name) {
         if (workloadNames().size() > 1) {
             throw new IllegalArgumentException(
-                    "rocksdb uses its own server; run other workloads separately");
+                    name + " uses its own server; run other workloads separately");
         }
         if (!backend.equals("process")) {
             throw new IllegalArgumentException(
-                    "rocksdb has no container image; use --backend process");
+                    name + " has no container image; use --backend process");
         }
+    }
+
+    private int runShards() throws IOException, InterruptedException {
+        requireOwnProcesses("shards");
+        if (!nemesis.equals("all")
+                || spec.commandLine().getParseResult().hasMatchedOption("--nodes")) {
+            throw new IllegalArgumentException(
+                    "shards chooses its own nodes and faults; omit --nodes and --nemesis");
+        }
+        var application = new ShardsApplication(ownClassPath());
+        Harness.Builder harness = configure(application.harness(), List.of(application.nemesis()));
+        return harness.nodes(ShardsApplication.NODES).build().run().passed() ? 0 : 1;
+    }
+
+    private int runRocksDb() throws IOException, InterruptedException {
+        requireOwnProcesses("rocksdb");
         Harness.Builder harness =
                 configure(
                         RocksApplication.harness(ownClassPath()),

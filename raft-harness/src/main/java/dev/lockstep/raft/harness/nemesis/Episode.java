@@ -89,6 +89,22 @@ public final class Episode {
         healing.push(action);
     }
 
+    /**
+     * Repeats an action until it no longer throws {@link IOException}.
+     *
+     * @param goal what the action waits for, to complete the words "gave up waiting for"
+     * @throws RecoveryException if the recovery timeout passes, or a node exits unexpectedly
+     * @since 0.6
+     */
+    public void retry(String goal, Action action) throws InterruptedException {
+        recovery.await(
+                goal,
+                () -> {
+                    action.run();
+                    return true;
+                });
+    }
+
     /** Registers an action that runs when all faults have been undone. */
     void afterHeal(Action action) {
         healing.addLast(action);

@@ -34,7 +34,7 @@ final class Recovery {
     }
 
     void awaitAllReady() throws InterruptedException {
-        for (String node : cluster.nodes()) {
+        for (String node : cluster.application().nodesInService(cluster.nodes())) {
             await(node + " to serve reads", () -> cluster.isReady(node));
         }
     }

@@ -2,7 +2,7 @@ package dev.lockstep.raft.harness.rocksdb;
 
 import dev.lockstep.raft.harness.history.Request;
 
-/** A request of the harness itself to a {@link RocksServer}. Its response is a number. */
+/** A request of the harness itself to a {@link RequestServer}. Its response is a number. */
 enum Control {
     /** Waits until the node serves linearizable reads. */
     READY,
@@ -20,11 +20,23 @@ enum Control {
      */
     DOWNLOAD,
     /** Returns 1 if the download is complete or the node has caught up, and otherwise 0. */
-    DOWNLOAD_ENDED;
+    DOWNLOAD_ENDED,
+    /**
+     * Sets the arguments as the hosts of the shards, and returns the number of replicas to copy.
+     */
+    SET_HOSTS,
+    /** Returns the number of moves that are left. Fails unless the arguments are the host list. */
+    MOVES,
+    /** Like {@link #MOVES}, but fails with the reason if a move is left. */
+    SETTLED,
+    /** Returns the shards in which the node votes, one bit each. */
+    VOTING,
+    /** Returns the shards of which the node has a log, one bit each. */
+    LOGS;
 
     static final String WORKLOAD = "control";
 
-    Request request() {
-        return Request.of(WORKLOAD, "", name());
+    Request request(String... arguments) {
+        return Request.of(WORKLOAD, "", name(), arguments);
     }
 }

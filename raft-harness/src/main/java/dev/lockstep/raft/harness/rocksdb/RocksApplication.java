@@ -20,14 +20,16 @@ import java.util.stream.Stream;
 /** Runs and inspects {@link RocksServer} as local processes. */
 public final class RocksApplication implements Application {
     private final String classPath;
+    private final Class<?> server;
 
-    private RocksApplication(String classPath) {
+    RocksApplication(String classPath, Class<?> server) {
         this.classPath = classPath;
+        this.server = server;
     }
 
     /** Returns a builder for a run. The class path must have the harness and its dependencies. */
     public static Harness.Builder harness(String classPath) {
-        return Harness.builder(new RocksApplication(classPath), RocksClient::new)
+        return Harness.builder(new RocksApplication(classPath, RocksServer.class), RocksClient::new)
                 .workloads(Workloads.all());
     }
 
@@ -57,7 +59,7 @@ public final class RocksApplication implements Application {
                 "-Dlogback.configurationFile=dev/lockstep/raft/harness/coordination/logback.xml",
                 "-cp",
                 classPath,
-                RocksServer.class.getName());
+                server.getName());
     }
 
     @Override

@@ -8,7 +8,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 
-/** Sends requests to one {@link RocksServer}. */
+/** Sends requests to one {@link RequestServer}. */
 final class RocksClient implements Client {
     private static final Duration CONTROL_TIMEOUT = Duration.ofSeconds(3);
 
@@ -27,14 +27,20 @@ final class RocksClient implements Client {
         }
     }
 
-    /** Sends one control request on a new connection, and throws unless it succeeds. */
-    static long control(InetSocketAddress node, Control control) throws IOException {
+    /** Sends a control request with {@link #call}. */
+    static long control(InetSocketAddress node, Control control, String... arguments)
+            throws IOException {
+        return Long.parseLong(call(node, control.request(arguments)));
+    }
+
+    /** Sends one request on a new connection, and throws unless it succeeds. */
+    static String call(InetSocketAddress node, Request request) throws IOException {
         try (RocksClient client = new RocksClient(node, CONTROL_TIMEOUT)) {
-            Response response = client.invoke(control.request());
+            Response response = client.invoke(request);
             if (!response.isOk()) {
-                throw new IOException(control + ": " + response);
+                throw new IOException(request.function() + ": " + response);
             }
-            return Long.parseLong(response.value());
+            return response.value();
         }
     }
 
