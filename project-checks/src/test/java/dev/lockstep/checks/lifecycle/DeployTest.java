@@ -27,7 +27,7 @@ class DeployTest {
         return simulated(SetUp.THREE_HOSTS_JSON, DeployTest::harmlessDeploy);
     }
 
-    private static void harmlessDeploy(Site site) throws IOException {
+    static void harmlessDeploy(Site site) throws IOException {
         for (Release release : List.of(Release.HARMLESS, Release.FIRST)) {
             for (String node : site.running()) {
                 assertThat(Runbook.deploy(site, node, release)).as("ready%s", site).isTrue();
@@ -57,7 +57,7 @@ class DeployTest {
         return simulatedWithDifferences(SetUp.WITNESS_ROCKSDB, DeployTest::faultyDeploy);
     }
 
-    private static void faultyDeploy(Site site) throws IOException {
+    static void faultyDeploy(Site site) throws IOException {
         site.compact(); // the new release starts from a snapshot of the old one
         assertThat(Runbook.deploy(site, "n1", Release.FAULTY)).as("ready%s", site).isFalse();
         probe(site, A_WHILE);

@@ -22,7 +22,7 @@ class LifecycleTest {
         return simulated(SetUp.WITNESS_ROCKSDB, LifecycleTest::rollingRestart);
     }
 
-    private static void rollingRestart(Site site) throws IOException {
+    static void rollingRestart(Site site) throws IOException {
         for (String node : site.running()) {
             Runbook.shutDown(site, node);
             site.write();

@@ -17,7 +17,10 @@ import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 
-/** Runs a scenario in each set-up, from a healthy cluster with data to a healthy cluster. */
+/**
+ * Runs a scenario in each set-up, from a healthy cluster with data to a healthy cluster. A scenario
+ * is either for the set-ups with shards or for the others.
+ */
 final class Matrix {
     private static final boolean ALL =
             Boolean.getBoolean("lockstep.ci")
@@ -47,7 +50,7 @@ final class Matrix {
 
     private record Cell(String name, Body body) {}
 
-    /** Runs in virtual time. A plain build runs only the given set-up. */
+    /** Runs in virtual time. A plain build runs only the given set-up, and CI all of its kind. */
     static List<DynamicTest> simulated(SetUp sample, Scenario scenario) {
         return simulated(sample, SimulatedMachines::new, scenario);
     }
@@ -60,7 +63,7 @@ final class Matrix {
     private static List<DynamicTest> simulated(
             SetUp sample, LongFunction<Machines> bySeed, Scenario scenario) {
         List<Cell> cells = new ArrayList<>();
-        for (SetUp setUp : ALL ? setUps() : List.of(sample)) {
+        for (SetUp setUp : ALL ? setUps(sample.isSharded()) : List.of(sample)) {
             for (int seed = 1; seed <= SEEDS; seed++) {
                 cells.add(simulatedCell(setUp, seed, bySeed, scenario));
             }
@@ -70,15 +73,24 @@ final class Matrix {
 
     /** Runs on real directories and sockets. Tag such a scenario {@code slow}. */
     static List<DynamicTest> real(RealScenario scenario) {
-        return start(setUps().stream().map(setUp -> realCell(setUp, scenario)).toList());
+        return real(false, scenario);
     }
 
-    private static List<SetUp> setUps() {
+    /** Runs like {@link #real}, in the set-ups with shards. */
+    static List<DynamicTest> realShards(RealScenario scenario) {
+        return real(true, scenario);
+    }
+
+    private static List<DynamicTest> real(boolean sharded, RealScenario scenario) {
+        return start(setUps(sharded).stream().map(setUp -> realCell(setUp, scenario)).toList());
+    }
+
+    private static List<SetUp> setUps(boolean sharded) {
         String only = System.getProperty("lockstep.lifecycle.only", "");
         List<SetUp> selected =
                 Stream.of(SetUp.values()).filter(setUp -> setUp.name().startsWith(only)).toList();
         assertThat(selected).as("set-ups that start with '%s'", only).isNotEmpty();
-        return selected;
+        return selected.stream().filter(setUp -> setUp.isSharded() == sharded).toList();
     }
 
     private static Cell simulatedCell(

@@ -5,17 +5,18 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.rocksdb.RocksStateMachine;
+import dev.lockstep.raft.shards.Shards;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -29,17 +30,17 @@ final class Node {
 
     private final String name;
     private final Machines machines;
-    private final Application application;
+    private final SetUp setUp;
     private final Path stores;
     private final Map<String, BiFunction<RaftHost, StateMachine, RaftGroup>> openers =
             new TreeMap<>();
-    private final Map<String, StateMachine> open = new HashMap<>();
+    private final Map<String, StateMachine> open = new ConcurrentHashMap<>();
     private @Nullable RaftHost host;
 
-    Node(String name, Machines machines, Application application, Path stores) {
+    Node(String name, Machines machines, SetUp setUp, Path stores) {
         this.name = name;
         this.machines = machines;
-        this.application = application;
+        this.setUp = setUp;
         this.stores = stores;
     }
 
@@ -72,9 +73,14 @@ final class Node {
         return open(group);
     }
 
-    private RaftGroup open(String group) {
-        StateMachine machine = application.create(release, stores.resolve(group));
+    private StateMachine create(String group) {
+        StateMachine machine = setUp.application.create(release, stores.resolve(group));
         open.put(group, machine);
+        return machine;
+    }
+
+    private RaftGroup open(String group) {
+        StateMachine machine = create(group);
         return machines.open(
                 host(), group, machine, checked -> openers.get(group).apply(host(), checked));
     }
@@ -89,6 +95,25 @@ final class Node {
             throws IOException {
         host = machines.start(name, peers, witnesses, options);
         openers.keySet().forEach(this::open);
+        if (setUp.isSharded()) {
+            Shards.Builder set = Shards.builder(Placement.SET, Placement.SHARDS);
+            if (setUp.application == Application.JSON) {
+                set.machine(this::create);
+            } else {
+                set.store(stores, directory -> create(directory.getFileName().toString()));
+            }
+            set.start(host);
+        }
+    }
+
+    Shards shards() {
+        return Shards.on(host()).get(0);
+    }
+
+    /** Returns the names of the files and directories among the stores. */
+    List<String> storeNames() {
+        String[] names = stores.toFile().list();
+        return names == null ? List.of() : List.of(names);
     }
 
     void stop() throws IOException {

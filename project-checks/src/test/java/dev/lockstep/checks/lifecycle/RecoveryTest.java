@@ -24,7 +24,7 @@ class RecoveryTest {
     private static final List<String> LOST = List.of("n1", "n3");
 
     private static final String SURVIVOR = "n2";
-    private static final String DOCTOR = "doctor --skip " + String.join(",", Alarm.OF_THE_MACHINE);
+    static final String DOCTOR = "doctor --skip " + String.join(",", Alarm.OF_THE_MACHINE);
 
     @TestFactory
     List<DynamicTest> destroyedClusterIsRestoredFromScheduledBackups() {
@@ -73,7 +73,7 @@ class RecoveryTest {
     }
 
     /** Returns a set of each full host that has all writes so far. */
-    private static List<Path> awaitSets(Site site) {
+    static List<Path> awaitSets(Site site) {
         Instant written = Instant.now();
         List<Path> sets = new ArrayList<>();
         for (String node : site.full(site.running())) {
@@ -88,7 +88,7 @@ class RecoveryTest {
         return status.lastGoodTime() != null && status.lastGoodTime().isAfter(time);
     }
 
-    private static RealMachines.Run restore(
+    static RealMachines.Run restore(
             RealMachines machines, String node, String voters, List<Path> sets) {
         List<Object> arguments = new ArrayList<>(sets);
         arguments.addAll(List.of("--cluster", machines.cluster, "--node", node));
@@ -177,7 +177,7 @@ class RecoveryTest {
         }
     }
 
-    private static String options(Iterable<String> groups) {
+    static String options(Iterable<String> groups) {
         return " --group " + String.join(" --group ", groups);
     }
 
@@ -190,7 +190,7 @@ class RecoveryTest {
                                 .containsKey("admin"));
     }
 
-    private static void checkOperatorsView(Site site, RealMachines machines) {
+    static void checkOperatorsView(Site site, RealMachines machines) {
         site.running().forEach(site::awaitReady);
         site.eventually(() -> machines.lockstep("status").exits(0, "survives 1 more failure"));
         site.eventually(() -> machines.lockstep(DOCTOR).exits(0));

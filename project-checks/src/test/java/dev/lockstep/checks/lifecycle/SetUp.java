@@ -6,7 +6,7 @@ import java.util.Map;
 /**
  * A supported way to run Lockstep. So that one scenario fits all, each has group {@code a} on n1,
  * n2 and n3, group {@code b} on n2 and n3, and another group than {@code a} on n1. A witness is n3,
- * and n6 and n7 are unused.
+ * and n6 and n7 are unused. Shards place their own groups, so they have scenarios of their own.
  */
 enum SetUp {
     THREE_HOSTS_JSON(Layout.THREE_HOSTS, Application.JSON),
@@ -14,7 +14,9 @@ enum SetUp {
     WITNESS_JSON(Layout.WITNESS, Application.JSON),
     WITNESS_ROCKSDB(Layout.WITNESS, Application.ROCKSDB),
     FIVE_HOSTS_JSON(Layout.FIVE_HOSTS, Application.JSON),
-    FIVE_HOSTS_ROCKSDB(Layout.FIVE_HOSTS, Application.ROCKSDB);
+    FIVE_HOSTS_ROCKSDB(Layout.FIVE_HOSTS, Application.ROCKSDB),
+    SHARDS_JSON(Layout.SHARDS, Application.JSON),
+    SHARDS_ROCKSDB(Layout.SHARDS, Application.ROCKSDB);
 
     @SuppressWarnings("ImmutableEnumChecker") // its collections are unmodifiable
     final Layout layout;
@@ -27,11 +29,16 @@ enum SetUp {
         this.application = application;
     }
 
+    boolean isSharded() {
+        return layout.equals(Layout.SHARDS);
+    }
+
     /** The initial voters of each group, and which of them are witnesses. */
     record Layout(Map<String, List<String>> voters, List<String> witnesses) {
         private static final List<String> THREE = List.of("n1", "n2", "n3");
 
         static final Layout THREE_HOSTS = new Layout(Map.of("a", THREE, "b", THREE), List.of());
+        static final Layout SHARDS = new Layout(Map.of(), List.of());
         static final Layout WITNESS = new Layout(THREE_HOSTS.voters(), List.of("n3"));
         static final Layout FIVE_HOSTS =
                 new Layout(

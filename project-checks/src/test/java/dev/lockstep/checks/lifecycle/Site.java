@@ -21,6 +21,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -51,6 +52,7 @@ final class Site implements AutoCloseable {
 
     final Writes writes = new Writes();
 
+    private final boolean sharded;
     private final Machines machines;
     private final ReadinessWatch readiness;
     private final Map<String, Node> nodes = new TreeMap<>();
@@ -59,9 +61,10 @@ final class Site implements AutoCloseable {
 
     Site(SetUp setUp, Machines machines, Path stores) {
         this.machines = machines;
-        readiness = new ReadinessWatch(machines.isSimulated());
+        sharded = setUp.isSharded();
+        readiness = new ReadinessWatch(machines.isSimulated(), sharded);
         for (String name : Machines.NODES) {
-            nodes.put(name, new Node(name, machines, setUp.application, stores.resolve(name)));
+            nodes.put(name, new Node(name, machines, setUp, stores.resolve(name)));
         }
         witnesses.addAll(setUp.layout.witnesses());
         setUp.layout.voters().forEach((group, on) -> voters.put(group, new TreeSet<>(on)));
@@ -71,8 +74,14 @@ final class Site implements AutoCloseable {
 
     /** Starts all hosts, and gives each group some data. */
     void bootstrap() throws IOException {
+        if (sharded) {
+            peers.addAll(Placement.FIRST_HOSTS);
+        }
         for (String name : List.copyOf(peers)) {
             start(name);
+        }
+        if (sharded) {
+            Placement.awaitSettled(this, Placement.FIRST_HOSTS.get(0));
         }
         checkHealthy();
     }
@@ -116,6 +125,7 @@ final class Site implements AutoCloseable {
         return full(voters.get(group)).stream()
                 .filter(readiness::isHealthy)
                 .map(name -> host(name).group(group))
+                .filter(replica -> !sharded || replica != null) // it is moving
                 .toList();
     }
 
@@ -183,10 +193,17 @@ final class Site implements AutoCloseable {
     }
 
     void write(String group) {
+        write(() -> replica(group));
+    }
+
+    /** Gets a write acknowledged through a replica whose host need not be healthy. */
+    void write(Supplier<RaftGroup> replica) {
         for (int attempt = 1;
-                join(writes.send(replica(group))) != Writes.Outcome.ACKNOWLEDGED;
+                join(writes.send(replica.get())) != Writes.Outcome.ACKNOWLEDGED;
                 attempt++) {
-            assertThat(attempt).as("failed writes to group %s", group).isLessThan(WRITE_ATTEMPTS);
+            assertThat(attempt)
+                    .as("failed writes to group %s", replica.get().id())
+                    .isLessThan(WRITE_ATTEMPTS);
         }
     }
 
@@ -202,6 +219,9 @@ final class Site implements AutoCloseable {
         running().forEach(this::awaitReady);
         write();
         voters.keySet().forEach(group -> eventually(() -> checkVoters(group)));
+        if (sharded) {
+            eventually(() -> Placement.check(this));
+        }
         checkData();
         checkFindings(List.of());
     }
