@@ -1,5 +1,9 @@
 package dev.lockstep.raft.shards;
 
+import java.util.ArrayList;
+import dev.lockstep.raft.spi.RaftListener;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.Fault;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -42,6 +46,36 @@ class TestkitTest {
         session.close();
         assertThatThrownBy(session.propose("b", Payload.of(6))::join)
                 .hasMessageContaining("closed");
+    }
+
+    @RaftClusterTest(nodes = 4, simulated = true)
+    void shardThatReturnsToAHostReportsNoFault(RaftCluster cluster) throws IOException {
+        List<Fault> faults = new ArrayList<>();
+        RaftListener listener =
+                new RaftListener() {
+                    @Override
+                    public void warned(GroupId group, Fault fault) {
+                        if (fault != null) {
+                            faults.add(fault);
+                        }
+                    }
+                };
+        cluster.listener(node -> listener);
+        Shards.Builder builder = Shards.builder("tally", 4).machine(group -> new Tally());
+        for (String node : cluster.nodes()) {
+            builder.start(cluster.host(node), cluster::client);
+        }
+        Shards shards = Shards.on(cluster.host("n1")).get(0);
+        shards.awaitReady().join();
+        shards.setHosts(List.of("n1", "n2", "n3")).join();
+        shards.awaitSettled().join();
+        cluster.waitUntil("n4 has no shard", () -> cluster.host("n4").groups().size() == 1);
+        faults.clear();
+
+        assertThat(shards.setHosts(cluster.nodes()).join().copies()).isEqualTo(3);
+        shards.awaitSettled().join();
+
+        assertThat(faults).isEmpty();
     }
 
     @RaftClusterTest(nodes = 3, simulated = true)

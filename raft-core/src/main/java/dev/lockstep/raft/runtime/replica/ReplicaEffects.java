@@ -162,7 +162,14 @@ final class ReplicaEffects implements Effect.Runner {
 
     @Override
     public void warned(Effect.Warned effect) {
-        publisher.warned(effect.fault());
+        Fault fault = effect.fault();
+        if (fault != null && fault.code() == Fault.Code.AMNESIA && context.isManaged()) {
+            // Every replica that is moved back has it for a moment, so it must raise no alert. The
+            // manager reports one that is really lost.
+            context.view().warned(fault);
+        } else {
+            publisher.warned(fault);
+        }
     }
 
     @Override
