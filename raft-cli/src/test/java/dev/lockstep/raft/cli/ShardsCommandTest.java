@@ -96,6 +96,8 @@ class ShardsCommandTest {
         }
         run("transfer n2 -g s-0-of-4").fails(3, "lockstep drain");
         assertThat(shards("n1").status().version()).isOne();
+        run("reset n2 --group s-0-of-4").prints("is a voter again");
+        run("reset n3 --group s-directory").prints("is a voter again");
         run("drain n1").prints("leads no group");
         run("drain n1 --undo").prints("may lead again");
 
