@@ -13,18 +13,12 @@ final class ReadinessWatch {
     /** Enough to detect a dead leader, and for a split vote. */
     private static final Duration ELECTION = Duration.ofSeconds(5);
 
-    /** Enough for a transfer of leadership, but shorter than any election timeout. */
-    private static final Duration TRANSFER = Duration.ofMillis(50);
-
     private final boolean simulated;
-    private final boolean sharded;
-    private Map<String, Duration> leaderlessSince = Map.of();
     private final Map<String, RaftHost> healthy = new TreeMap<>();
     private final Map<String, Duration> electsUntil = new HashMap<>();
     private Duration now = Duration.ZERO;
 
-    ReadinessWatch(boolean simulated, boolean sharded) {
-        this.sharded = sharded;
+    ReadinessWatch(boolean simulated) {
         this.simulated = simulated;
     }
 
@@ -47,25 +41,14 @@ final class ReadinessWatch {
     void check(Duration elapsed) {
         now = now.plus(elapsed);
         electsUntil.values().removeIf(end -> end.compareTo(now) < 0);
-        Map<String, Duration> before = leaderlessSince;
-        leaderlessSince = new HashMap<>();
         healthy.forEach(
                 (node, host) -> {
                     for (String reason : host.health().notReady()) {
-                        if (!isElection(reason) && !isTransfer(node + ": " + reason, before)) {
+                        if (!isElection(reason)) {
                             fail("the healthy host %s is not ready: %s", node, reason);
                         }
                     }
                 });
-    }
-
-    /** A set of shards moves its leaders at times that a scenario does not choose. */
-    private boolean isTransfer(String reason, Map<String, Duration> before) {
-        Duration since = before.getOrDefault(reason, now);
-        leaderlessSince.put(reason, since);
-        return sharded
-                && reason.endsWith(" knows no leader")
-                && now.minus(since).compareTo(TRANSFER) < 0;
     }
 
     private boolean isElection(String reason) {

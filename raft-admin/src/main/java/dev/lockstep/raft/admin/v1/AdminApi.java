@@ -8,6 +8,7 @@ import com.google.gson.JsonParseException;
 import com.google.gson.Strictness;
 import dev.lockstep.raft.admin.api.AtomicLongPageRequest;
 import dev.lockstep.raft.admin.api.BackupRequest;
+import dev.lockstep.raft.admin.api.ClusterInfo;
 import dev.lockstep.raft.admin.api.DeleteRequest;
 import dev.lockstep.raft.admin.api.Diagnosis;
 import dev.lockstep.raft.admin.api.KeyPageRequest;
@@ -38,6 +39,7 @@ import dev.lockstep.raft.admin.local.NodeReporter;
 import dev.lockstep.raft.admin.local.OptionsReport;
 import dev.lockstep.raft.model.LeaderBalance;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.Backup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
@@ -145,7 +147,12 @@ public final class AdminApi implements AutoCloseable {
         reports = new SharedCall<>(reporter::report, executor);
         survey = new ClusterSurvey(host, reports::get, peers, executor);
         Doctor doctor =
-                new Doctor(survey, () -> FactsCollector.collect(host), comparisons, executor);
+                new Doctor(
+                        survey,
+                        this::status,
+                        () -> FactsCollector.collect(host),
+                        comparisons,
+                        executor);
         diagnoses = new SharedCall<>(doctor::diagnose, executor);
         queries = new GroupQueries(host, survey);
         shards = new ShardsApi(host, executor);
@@ -156,6 +163,12 @@ public final class AdminApi implements AutoCloseable {
         if (tls != null) {
             registrations.add(host.reportCertificates(() -> tls.certificates("admin")));
         }
+    }
+
+    private CompletableFuture<ClusterInfo> status() {
+        return shards.runsASet()
+                ? HandoverFilter.survey(survey::cluster, RaftOptions.defaults().heartbeatInterval())
+                : survey.cluster();
     }
 
     private CompletableFuture<Diagnosis> diagnose() {

@@ -29,23 +29,26 @@ import java.util.function.Supplier;
 /** Compares the nodes, and merges the result with each node's own findings. */
 final class Doctor {
     private final ClusterSurvey survey;
+    private final Supplier<CompletableFuture<ClusterInfo>> status;
     private final Supplier<NodeFacts> local;
     private final Comparisons comparisons;
     private final Executor executor;
 
     Doctor(
             ClusterSurvey survey,
+            Supplier<CompletableFuture<ClusterInfo>> status,
             Supplier<NodeFacts> local,
             Comparisons comparisons,
             Executor executor) {
         this.survey = survey;
+        this.status = status;
         this.local = local;
         this.comparisons = comparisons;
         this.executor = executor;
     }
 
     CompletableFuture<Diagnosis> diagnose() {
-        return survey.cluster().thenComposeAsync(this::diagnose, executor);
+        return status.get().thenComposeAsync(this::diagnose, executor);
     }
 
     private CompletableFuture<Diagnosis> diagnose(ClusterInfo cluster) {

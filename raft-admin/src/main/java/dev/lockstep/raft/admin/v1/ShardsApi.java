@@ -56,7 +56,7 @@ final class ShardsApi {
         return ApiException.notDone(404, "NO_SUCH_SET", cause + "; nothing was changed", null);
     }
 
-    private boolean runsASet() {
+    boolean runsASet() {
         return host.managers(GroupManager.class).stream()
                 .anyMatch(manager -> manager.getClass().getPackageName().equals(PACKAGE));
     }
