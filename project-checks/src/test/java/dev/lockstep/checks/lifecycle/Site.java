@@ -62,7 +62,7 @@ final class Site implements AutoCloseable {
     Site(SetUp setUp, Machines machines, Path stores) {
         this.machines = machines;
         sharded = setUp.isSharded();
-        readiness = new ReadinessWatch(machines.isSimulated(), sharded);
+        readiness = new ReadinessWatch(machines.isSimulated());
         for (String name : Machines.NODES) {
             nodes.put(name, new Node(name, machines, setUp, stores.resolve(name)));
         }

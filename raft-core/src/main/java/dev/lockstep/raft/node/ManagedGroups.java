@@ -13,8 +13,9 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A {@link GroupManager}'s access to its host. The autopilot, {@link HostSettings#sharedMembership}
- * and {@link RaftHost#balanceLeaders} ignore the groups that are opened here. A manager that uses
- * no other thread or clock also runs in a simulated cluster. Thread-safe.
+ * and {@link RaftHost#balanceLeaders} ignore the groups that are opened here. A replica that loses
+ * its leader stays ready for one election timeout. A manager that uses no other thread or clock
+ * also runs in a simulated cluster. Thread-safe.
  *
  * @since 0.6
  */

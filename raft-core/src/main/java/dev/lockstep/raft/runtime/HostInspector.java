@@ -242,7 +242,8 @@ public final class HostInspector {
         if (view.waitsForStore()) {
             return "cannot serve reads: the disk of its store is full";
         }
-        if (roleView.leader() == null) {
+        if (roleView.leader() == null
+                && !view.isElectionExcused(group.context().clock().nanoTime())) {
             return ReadinessCheck.NO_LEADER;
         }
         if (ReadinessScope.isWitnessReplica(group) && !view.participation().isMember()) {

@@ -1,20 +1,20 @@
 package dev.lockstep.raft.shards;
 
-import java.util.ArrayList;
-import dev.lockstep.raft.spi.RaftListener;
-import dev.lockstep.raft.model.GroupId;
-import dev.lockstep.raft.model.Fault;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import dev.lockstep.raft.testkit.cluster.RaftClusterTest;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
@@ -76,6 +76,23 @@ class TestkitTest {
         shards.awaitSettled().join();
 
         assertThat(faults).isEmpty();
+    }
+
+    @RaftClusterTest(nodes = 3, simulated = true)
+    void hostThatIsCutOffStillBecomesUnready(RaftCluster cluster) throws IOException {
+        Shards.Builder builder = Shards.builder("tally", 3).machine(group -> new Tally());
+        for (String node : cluster.nodes()) {
+            builder.start(cluster.host(node), cluster::client);
+        }
+        RaftHost host = cluster.host("n1");
+        Shards.on(host).get(0).awaitReady().join();
+        cluster.isolate("n1");
+
+        cluster.waitUntil("no shard is ready", () -> host.health().notReady().size() == 3);
+        for (int second = 0; second < 20; second++) {
+            cluster.pass(Duration.ofSeconds(1));
+            assertThat(host.health().notReady()).hasSize(3);
+        }
     }
 
     @RaftClusterTest(nodes = 3, simulated = true)

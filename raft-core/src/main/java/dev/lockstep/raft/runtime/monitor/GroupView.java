@@ -69,6 +69,8 @@ public final class GroupView {
     private volatile @Nullable String stateDifference;
     private volatile TimerStatus timers = TimerStatus.NONE;
 
+    private volatile long electionExcusedUntilNanos = Long.MIN_VALUE;
+
     private volatile ComparisonStatus comparison = ComparisonStatus.CLEARED;
 
     private record FailedSnapshot(long index, String message) {}
@@ -331,6 +333,15 @@ public final class GroupView {
 
     public void applied(long index) {
         appliedIndex = index;
+    }
+
+    /** Lets the replica count as ready without a leader until then. */
+    public void excuseElectionUntil(long nanos) {
+        electionExcusedUntilNanos = nanos;
+    }
+
+    public boolean isElectionExcused(long nowNanos) {
+        return nowNanos < electionExcusedUntilNanos;
     }
 
     public void roleChanged(Role role, long term, @Nullable ReplicaId leader) {

@@ -53,7 +53,7 @@ final class PeerListCheck {
         latest = now.membership();
         NodeId self = core.self().node();
         List<NodeId> listed = core.foundingState().initialNodes();
-        if (!first || !listed.contains(self) || !isInitial(now)) {
+        if (!first || group.isManaged() || !listed.contains(self) || !isInitial(now)) {
             return;
         }
         Set<NodeId> seenMembers = seenMembers();
@@ -98,7 +98,7 @@ final class PeerListCheck {
     }
 
     private void suspect(NodeId node) {
-        if (!suspects.contains(node) && !seenMembers().contains(node)) {
+        if (!group.isManaged() && !suspects.contains(node) && !seenMembers().contains(node)) {
             suspects = new TreeSet<>(suspects);
             suspects.add(node);
             long graceNanos = GRACE_ELECTION_TIMEOUTS * group.options().electionTimeout().toNanos();

@@ -201,6 +201,11 @@ final class ReplicaEffects implements Effect.Runner {
         duties.leadershipChanged(role == Role.LEADER ? effect.term() : 0);
         proposals.leaderChanged(leader, effect.term());
         reads.leaderChanged();
+        if (leader == null && context.isManaged() && context.view().roleView().leader() != null) {
+            // A manager moves leaders routinely. Each transfer would make all members unready.
+            long timeoutNanos = context.options().electionTimeout().toNanos();
+            context.view().excuseElectionUntil(context.clock().nanoTime() + timeoutNanos);
+        }
         publisher.roleChanged(role, effect.term(), leader);
         if (leader != null) {
             leaderKnown.run();
