@@ -9,9 +9,10 @@ import java.security.SecureRandom;
  * row needs no lookup in RocksDB. It must be told of every write. Not thread-safe.
  *
  * <p>All stores of the process share one table, without a lock. A key is known by two independent
- * digests with this instance's secret seeds: one selects a window of slots, and the other is its tag. A slot
- * holds the row's hash, and that hash XOR the tag. A slot that another store has overwritten, even
- * in part, therefore matches no tag. The chance of a false match is 2<sup>-60</sup> per lookup.
+ * digests with this instance's secret seeds: one selects a window of slots, and the other is its
+ * tag. A slot holds the row's hash, and that hash XOR the tag. A slot that another store has
+ * overwritten, even in part, therefore matches no tag. The chance of a false match is
+ * 2<sup>-60</sup> per lookup.
  */
 final class RowHashCache {
     /** Stands for a row that is not cached. The rare row with this hash is always looked up. */
