@@ -202,10 +202,7 @@ final class MoveRules {
             return new Wait(ShardStatus.Reason.DISK_LOST, lostDisk(node), false);
         }
         if (theirs.failing().contains(goal.shard())) {
-            return new Wait(
-                    ShardStatus.Reason.REFUSED,
-                    "the replica on " + node + " does not open, has halted, or has a full disk",
-                    false);
+            return new Wait(ShardStatus.Reason.REFUSED, failing(node), false);
         }
         if (members.on(node) == null) {
             return new Wait(
@@ -217,6 +214,10 @@ final class MoveRules {
                         ShardStatus.Reason.COPYING,
                         "the replica on " + node + " has not caught up",
                         false);
+    }
+
+    static String failing(NodeId node) {
+        return "the replica on " + node + " does not open, has halted, or has a full disk";
     }
 
     static String lostDisk(NodeId node) {

@@ -93,16 +93,27 @@ final class Planner {
             wanted.voters().forEach(node -> replicas.merge(node, 1, Integer::sum));
             leaders.merge(wanted.leader(), 1, Integer::sum);
             List<NodeId> voters = state.voters(shard);
-            if (!voters.equals(wanted.voters())) {
+            List<NodeId> intact =
+                    voters.stream().filter(node -> !hasNewDisk(node, state, layout)).toList();
+            if (!intact.equals(wanted.voters()) || !intact.equals(voters)) {
                 changes.add(
                         new ShardPlan.Change(
                                 shard,
                                 names.group(shard),
                                 Nodes.without(voters, wanted.voters()),
-                                Nodes.without(wanted.voters(), voters)));
+                                Nodes.without(wanted.voters(), intact)));
             }
         }
         return new ShardPlan(replicas, leaders, changes);
+    }
+
+    /** After a restore every disk is new, but has its replicas. */
+    private static boolean hasNewDisk(NodeId node, DirectoryState state, Layout next) {
+        Layout.Host before = state.layout().host(node);
+        return before != null
+                && next.host(node) != null
+                && next.history().equals(state.layout().history())
+                && !next.admits(node, before.disk());
     }
 
     private List<Layout.Assignment> assign(

@@ -34,7 +34,7 @@ public record ShardPlan(
      * @param shard the shard's number
      * @param group the name of its group
      * @param from the voters that will leave
-     * @param to the nodes that will become voters
+     * @param to the nodes that will become voters, or that have lost their disks
      */
     public record Change(int shard, String group, List<NodeId> from, List<NodeId> to) {}
 }

@@ -113,10 +113,11 @@ public record ShardStatus(
         DISK_LOST(
                 "If the host's data is gone for good, set the host list again. Otherwise restart it with its data."),
         /** A wanted host cannot run its replica, or the group refused a membership change. */
-        REFUSED("If this lasts, check the findings of the group's present and wanted hosts."),
+        REFUSED(
+                "If this lasts, check the findings of the group's present and wanted hosts. A halted replica may need 'lockstep reset'."),
         /** The group has no known leader. */
         NO_LEADER(
-                "Start a majority of the group's voters. If they are gone for good, recover the group."),
+                "If this outlasts an election, start a majority of the group's voters. If they are gone for good, recover the group."),
         /** The shard has yet to be founded, which needs all of its first hosts. */
         NOT_FOUNDED("Start all of the initial hosts, with their data directories."),
         /** The directory has no leader. Shards serve, but none moves. */

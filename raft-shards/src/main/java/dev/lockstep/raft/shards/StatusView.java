@@ -43,7 +43,7 @@ final class StatusView {
             ShardStatus.Move creation =
                     current
                             ? move(own, ShardStatus.Reason.NOT_FOUNDED, notCreated())
-                            : move(own, ShardStatus.Reason.NO_DIRECTORY, noDirectory());
+                            : withoutDirectory(own);
             return new ShardStatus(
                     name,
                     settings.replicas(),
@@ -85,6 +85,15 @@ final class StatusView {
         return "the set has not been created" + (waits.isEmpty() ? "" : ": " + waits);
     }
 
+    /** A wiped host follows no leader although the directory has one, which needs no recovery. */
+    private ShardStatus.Move withoutDirectory(ShardStatus.Shard own) {
+        GroupStatus status = directory.group().status();
+        Fault fault = status.fault();
+        return fault != null && fault.code() == Fault.Code.AMNESIA
+                ? move(own, ShardStatus.Reason.DISK_LOST, MoveRules.lostDisk(status.node()))
+                : move(own, ShardStatus.Reason.NO_DIRECTORY, noDirectory());
+    }
+
     private String noDirectory() {
         Fault fault = directory.group().status().fault();
         List<NodeId> absent = directory.absentPeers(hosts);
@@ -112,7 +121,7 @@ final class StatusView {
     private ShardStatus.@Nullable Move directoryMove(ShardStatus.Shard own, Layout layout) {
         Configuration known = directory.group().members();
         if (!current || known == null) {
-            return move(own, ShardStatus.Reason.NO_DIRECTORY, noDirectory());
+            return withoutDirectory(own);
         }
         if (restored) {
             return move(
@@ -161,7 +170,7 @@ final class StatusView {
     private ShardStatus.@Nullable Move shardMove(
             ShardStatus.Shard shard, @Nullable Report report, Layout layout) {
         if (report != null && report.conformsTo(layout)) {
-            return null;
+            return current && !restored ? brokenReplica(shard, layout) : null;
         }
         if (!current) {
             return move(shard, ShardStatus.Reason.NO_DIRECTORY, noDirectory());
@@ -188,6 +197,27 @@ final class StatusView {
         return report.version() == layout.version() && report.reason() != null
                 ? move(shard, report.reason(), report.detail())
                 : move(shard, ShardStatus.Reason.QUEUED, "its leader has yet to report");
+    }
+
+    /** A leader reports only changes of members, so a voter's host must tell of its failure. */
+    private ShardStatus.@Nullable Move brokenReplica(ShardStatus.Shard shard, Layout layout) {
+        for (NodeId voter : shard.voters()) {
+            Advertisement theirs = hosts.of(voter);
+            if (hasLostDisk(voter, layout)) {
+                return move(shard, ShardStatus.Reason.DISK_LOST, MoveRules.lostDisk(voter));
+            }
+            if (theirs != null && theirs.failing().contains(shard.number())) {
+                return move(shard, ShardStatus.Reason.REFUSED, MoveRules.failing(voter));
+            }
+        }
+        return null;
+    }
+
+    private boolean hasLostDisk(NodeId node, Layout layout) {
+        return !restored
+                && layout.host(node) != null
+                && hosts.of(node) != null
+                && !hosts.isAdmitted(node, layout);
     }
 
     private String notFounded(int shard) {
@@ -238,7 +268,7 @@ final class StatusView {
                                     listed != null,
                                     hosts.connected().contains(node),
                                     wanted.getOrDefault(node, 0),
-                                    replicas,
+                                    hasLostDisk(node, layout) ? 0 : replicas,
                                     leading.getOrDefault(node, 0)));
                 });
         return shares;

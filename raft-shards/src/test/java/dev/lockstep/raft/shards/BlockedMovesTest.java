@@ -61,6 +61,36 @@ class BlockedMovesTest {
     }
 
     @Test
+    void setWithAHaltedVoterIsNotSettled() {
+        SimulatedHosts hosts = new SimulatedHosts(1, 1);
+        hosts.set = node -> Shards.builder("s", 1).machine(group -> new Tally(node.equals("n3")));
+        hosts.found(3);
+        var unused = hosts.leader(0).propose(Payload.of(7));
+        hosts.pass(20_000);
+
+        assertBlockedBy("n3", shardMoves(hosts, "n2"));
+    }
+
+    @Test
+    void lostDiskShowsInEachOfItsShardsAndInThePlan() {
+        SimulatedHosts hosts = new SimulatedHosts(1, 3).found(3);
+        hosts.wipe("n3");
+        hosts.heal();
+        hosts.pass(20_000);
+
+        ShardStatus status = hosts.shards("n1").status();
+        assertThat(status.moves()).hasSize(4);
+        assertThat(status.hosts()).map(ShardStatus.Host::replicas).containsExactly(3, 3, 0);
+        for (String node : List.of("n1", "n3")) {
+            assertThat(hosts.shards(node).status().moves())
+                    .map(ShardStatus.Move::reason)
+                    .containsOnly(ShardStatus.Reason.DISK_LOST);
+        }
+        assertThat(hosts.join(hosts.shards("n1").setHosts(nodes(1, 3))).copies()).isEqualTo(3);
+        hosts.settle("n1");
+    }
+
+    @Test
     void failingFactoryBlocksItsMove() {
         SimulatedHosts hosts = new SimulatedHosts(2, 1).found(3);
         hosts.set = node -> Shards.builder("s", 1).machine(group -> null);

@@ -85,7 +85,9 @@ public final class ShardsCommand {
         report.plan(plan, before);
         if (dryRun) {
             output.text("Nothing was changed. Omit --dry-run to set this list.");
-        } else if (!plan.formerHosts().equals(hosts) && !wasRestored(before)) {
+        } else if (!plan.formerHosts().equals(hosts)
+                && plan.formerHosts().size() >= before.replicas()
+                && !wasRestored(before)) {
             output.text(
                     "The list is set. To reverse it: lockstep shards hosts %s%s"
                             .formatted(
