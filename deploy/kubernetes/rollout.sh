@@ -12,6 +12,15 @@
 # script therefore deletes those that lockstep reports as halted and safe to stop, one at a time.
 #
 # The script keeps no state: interrupt it and run it again at any time.
+#
+# No setting of the StatefulSet controller is enough without this script:
+#   podManagementPolicy  updateStrategy  Rollout while kv-0 is down       First start, or all pods recreated
+#   OrderedReady         RollingUpdate   Waits                            Hangs: kv-0 is never ready alone
+#   OrderedReady         OnDelete        Stops no pod                     Hangs likewise
+#   Parallel             RollingUpdate   Deletes kv-2, whatever the       Works
+#                                        disruption budget
+#   Parallel             OnDelete        Stops no pod                     Works; the chart uses this
+# The feature gate MaxUnavailableStatefulSet changes the third case, but the chart does not rely on it.
 set -eu
 
 usage() {

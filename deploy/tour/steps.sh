@@ -140,6 +140,7 @@ check_restored() {
     check_writes "$1"
 }
 
+# Builds the KV server's Dockerfile, on a base made from the local JDK.
 step_image() {
     [ -f examples/kv/target/lockstep.jar ] || fail "build first: mvn -q -Dquick -DskipTests -pl examples/kv -am package"
     export DOCKER_BUILDKIT=0
@@ -149,6 +150,7 @@ step_image() {
     docker save pause:local lockstep-kv:local lockstep-kv:next | ctr -n k8s.io images import -
 }
 
+# Installs three nodes with TLS from a Secret, and a generated password.
 step_install() {
     local log
     uninstall
@@ -164,12 +166,14 @@ step_install() {
     check_writes 3
 }
 
+# Sends SIGKILL to the leader's container.
 step_kill() {
     start_writer
     kill_leader
     check_writes 3
 }
 
+# Runs 'drain' and 'drain --undo'.
 step_drain() {
     start_writer
     lockstep drain kv-1
@@ -179,6 +183,7 @@ step_drain() {
     check_writes 3
 }
 
+# Rolls out another tag of the same image, and adds the backup claim.
 step_upgrade() {
     start_writer
     kubectl delete statefulset kv --cascade=orphan
@@ -189,6 +194,7 @@ step_upgrade() {
     check_writes 3
 }
 
+# Replaces a deleted data volume.
 step_volume() {
     local volume
     start_writer
@@ -202,6 +208,7 @@ step_volume() {
     check_writes 3
 }
 
+# Grows from three nodes to five, with a rollout.
 step_grow() {
     start_writer
     upgrade --set replicas=5 --set-json 'removedMembers=[]'
@@ -213,6 +220,7 @@ step_grow() {
     check_writes 5
 }
 
+# Shrinks from five nodes to three, with a rollout.
 step_shrink() {
     start_writer
     [[ $(upgrade --set replicas=3 2>&1) == *"members remove"* ]] || fail "the chart did not refuse to stop two members"
@@ -230,6 +238,8 @@ step_shrink() {
     check_writes 3
 }
 
+# Verifies a scheduled backup, and restores a manual one. The writes acknowledged before the backup must then be
+# present, and a later write must be absent.
 step_restore() {
     start_writer
     # shellcheck disable=SC2016 # the pod's shell expands it
@@ -240,6 +250,8 @@ step_restore() {
     check_restored 3
 }
 
+# Runs two nodes and a witness, with a certificate each, through a killed leader, writes while one node is down, a
+# rollout and a restore.
 step_witness() {
     release=pair
     uninstall
@@ -283,6 +295,7 @@ apply_manifest() {
         kubectl apply -f -
 }
 
+# Applies kv.yaml, rolls out with a copied jar, and restores with restore.yaml.
 step_manifest() {
     uninstall
     kubectl create secret generic kv-admin --from-literal "token=$(openssl rand -hex 32)"

@@ -1,5 +1,7 @@
 # shellcheck shell=bash
 # Sourced by steps.sh: a client that writes through the release's service, and the checks of its writes.
+# The client writes up to ten new keys a second, and reads each back. After each step, every full node must return
+# every acknowledged write.
 # Each key is written once, with its name as the value. $ledger lists the acknowledged keys.
 ledger=$STATE/acknowledged
 stale=$STATE/stale-reads
