@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  *     responded. The verdicts do not cover them
  * @param unreportedGroups the groups that were open earlier, and whose voters do not respond
  * @param unaskedNodes the members and configured peers that did not respond, and so may have other
- *     groups
- * @param zones whether the groups survive the loss of a zone; absent if no node names a zone
+ *     groups. Removed nodes are not listed
+ * @param zones whether the groups survive the loss of a zone; absent if no node names a zone or no
+ *     group is open
  */
 public record ClusterInfo(
         String cluster,

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  * The result of one check on some nodes.
  *
  * @param check one of {@link Diagnosis#CHECKS}, or a name that the application chose
- * @param status {@link #OK}, {@link #WARNING} or {@link #NOT_CHECKED}
+ * @param status {@link #OK}, {@link #WARNING} or {@link #NOT_CHECKED}. It is kept for clients of
+ *     0.3, and equals the severity, except that it is {@code WARNING} for {@code CRITICAL}
  * @param nodes the nodes concerned; empty if the finding is about the whole cluster
  * @param message what was found, or why the check could not be made
  * @param remedy what to do about a warning

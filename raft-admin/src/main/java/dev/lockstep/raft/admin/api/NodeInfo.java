@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param ready whether all of its groups are ready
  * @param problems why it is not live or not ready
  * @param draining whether it is drained or being drained
- * @param disk {@code WRITABLE}, {@code AT_BOUND}, {@code FULL} or {@code FAILED}
+ * @param disk {@code WRITABLE}, {@code AT_BOUND} (a group has used its share of the log), {@code
+ *     FULL} or {@code FAILED}
  * @param groups the number of open groups
  * @param leading the number of groups that it leads
  * @param halted the number of halted groups
@@ -25,12 +26,13 @@ import org.jspecify.annotations.Nullable;
  * @param faults up to 50 faults, active ones first
  * @param snapshotTransfers up to 50 snapshots that it is receiving
  * @param elections up to 50 recent elections, newest first
- * @param memory the use of its memory budget; absent if it runs a release without one
+ * @param memory the use of its memory budget; absent if it runs a release before 0.3
  * @param pendingGroups up to 50 new groups that wait for other nodes to open them
- * @param version the version of its Lockstep library; absent if it runs a release that does not
- *     report one
- * @param findings the results of its own checks, without the comparisons between nodes that a
- *     {@link Diagnosis} adds; absent if it runs a release before 0.4
+ * @param version the version of its Lockstep library, such as {@code 0.3.0}; absent if it runs a
+ *     release before that one
+ * @param findings the results of its own checks, without {@code status}, {@code nodes} and the
+ *     comparisons between nodes that a {@link Diagnosis} adds; absent if it runs a release before
+ *     0.4
  */
 public record NodeInfo(
         String cluster,
