@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
  * @param pendingGroups up to 50 new groups that wait for other nodes to open them
  * @param version the version of its Lockstep library, such as {@code 0.3.0}; absent if it runs a
  *     release before that one
- * @param findings the results of its own checks, without {@code status}, {@code nodes} and the
- *     comparisons between nodes that a {@link Diagnosis} adds; absent if it runs a release before
- *     0.4
+ * @param findings the results of its own checks, without the comparisons between nodes that a
+ *     {@link Diagnosis} adds. Each lacks the status and the list of nodes. Absent if it runs a
+ *     release before 0.4
  */
 public record NodeInfo(
         String cluster,
