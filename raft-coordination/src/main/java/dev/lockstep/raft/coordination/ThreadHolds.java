@@ -32,7 +32,10 @@ final class ThreadHolds {
     private static final Pattern MAIN_THREAD =
             Pattern.compile("main|restartedMain|.+\\.main\\(\\)");
 
-    /** A thread may still be working under its latest expired locks, and lock them again. */
+    /**
+     * A thread may still be working under its latest expired locks, and lock them again. The number
+     * allows for nested locks.
+     */
     private static final int EXPIRED_HOLDS_PER_THREAD = 8;
 
     /** Says which locks of an ended thread, other than {@code main}, are released. */

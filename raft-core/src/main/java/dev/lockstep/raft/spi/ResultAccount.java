@@ -20,6 +20,10 @@ public final class ResultAccount implements AutoCloseable {
     /** Results up to this size need no charge, because the limits on requests bound their total. */
     public static final int SMALL_BYTES = 1024;
 
+    /**
+     * Caps the expected results in flight, which otherwise take 1/16 of the budget: the reserve for
+     * results.
+     */
     private static final long MAX_WINDOW_BYTES = 16 << 20;
 
     private final MemoryBudget budget;

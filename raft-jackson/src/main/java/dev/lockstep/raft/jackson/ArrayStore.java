@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * Keeps the contents that arrays had when one snapshot was captured. Nothing tells when {@code
  * apply} modifies an array, so a reference is not enough. The first contents stay on the heap, and
  * the rest go to a temporary file. One thread adds and flushes, and then another reads.
+ *
+ * <p>Arrays on the heap are limited to 1/32 of it, so that three captures take less than 1/10.
  */
 final class ArrayStore implements AutoCloseable {
     /** Also bounds the direct buffer that the JDK keeps for each thread that uses a channel. */

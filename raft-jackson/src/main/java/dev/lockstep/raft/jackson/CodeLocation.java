@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
  * @param problem why it could not be read, or null
  */
 record CodeLocation(long hash, List<String> classPath, @Nullable String problem) {
-    /** Ends the search of a directory that holds far more than an application, such as "/". */
+    /**
+     * Ends the search of a directory that holds far more than an application, such as "/". The
+     * search then takes 0.4 s at start, measured on empty files, and the code counts as different.
+     */
     private static final int MAX_FILES = 100_000;
 
     static CodeLocation read(Path path) {

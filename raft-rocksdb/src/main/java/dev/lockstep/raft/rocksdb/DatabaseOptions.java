@@ -16,7 +16,10 @@ import org.rocksdb.WriteOptions;
 
 /** The native options of one database, which must outlive it. */
 final class DatabaseOptions implements AutoCloseable {
-    /** A scan that steps over this many deleted rows has them flushed and compacted away. */
+    /**
+     * A scan that steps over this many deleted rows has them flushed and compacted away. That is
+     * about 0.5 ms per scan, at the 0.45 µs per row measured with 200,000 deleted rows.
+     */
     private static final int DELETIONS = 1000;
 
     final DBOptions database;

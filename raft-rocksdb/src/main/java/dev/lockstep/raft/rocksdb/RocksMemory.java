@@ -16,14 +16,23 @@ import org.rocksdb.WriteBufferManager;
  * A budget of native memory that any number of stores share: one block cache, which also holds
  * indexes and filters, and is charged for write buffers of up to half its size. Memory is allocated
  * on demand and freed when the last store closes. Thread-safe.
+ *
+ * <p>The default budget of 256 MiB is four of RocksDB's default write buffers.
  */
 public final class RocksMemory {
     private static final long MIN_BYTES = 8L << 20;
 
-    /** A clock cache reserves addresses for its size, and aborts the process if it gets none. */
+    /**
+     * A clock cache reserves addresses for its size, and aborts the process if it gets none. At
+     * this size, each of its 64 shards reserves about 150 MiB of addresses.
+     */
     private static final long MAX_CLOCK_CACHE_BYTES = 64L << 30;
 
-    /** Even an empty write buffer holds its whole filter, so only this many stores get one. */
+    /**
+     * Even an empty write buffer holds its whole filter, so only this many stores get one. A filter
+     * takes 0.5% of its buffer, about 7 bits per row of 128 bytes, so together they take 1/8 of the
+     * buffers that take writes.
+     */
     private static final int MAX_FILTERED_STORES = 25;
 
     private static final RocksMemory SHARED = new RocksMemory(256L << 20, null);

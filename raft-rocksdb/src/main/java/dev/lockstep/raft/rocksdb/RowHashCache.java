@@ -24,6 +24,10 @@ final class RowHashCache {
      */
     private static final int WINDOW_LONGS = 32;
 
+    /**
+     * Caps the 1/16 of the heap that the cache may take, at 16 bytes per row. With 1/32 of a 512
+     * MiB heap, a million rows still needed many lookups.
+     */
     private static final long MAX_BYTES = 64L << 20;
 
     private static SoftReference<long[]> shared = new SoftReference<>(null);

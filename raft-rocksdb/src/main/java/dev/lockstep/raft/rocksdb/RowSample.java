@@ -12,6 +12,9 @@ import java.util.Queue;
  * A bounded choice of a range's rows: the first ones, the last, and some in between. Those are
  * found by bisecting between stored keys, which adapts to keys that share long prefixes.
  *
+ * <p>A sample of 1,000,000 small JSON rows in the page cache takes 2.4 ms, so 100 stores take about
+ * 0.3 s. Reading all rows of one store takes 0.8 s.
+ *
  * @param isComplete whether the range has no other rows
  */
 record RowSample(List<Row<byte[], byte[]>> rows, boolean isComplete) {

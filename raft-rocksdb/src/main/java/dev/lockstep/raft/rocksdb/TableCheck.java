@@ -20,7 +20,10 @@ import org.slf4j.LoggerFactory;
 final class TableCheck {
     private static final Logger LOG = LoggerFactory.getLogger(RocksStateMachine.class);
 
-    /** One failure in this many sampled rows is more than an earlier clean sample overlooks. */
+    /**
+     * One failure in this many sampled rows is more than an earlier clean sample overlooks. For
+     * comparison, 300 independent rows would show a rate of 1/100 in 19 of 20 samples.
+     */
     private static final int OVERLOOKED_ONE_IN = 10;
 
     private final Database database;

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * refused once another client's share of the queue would make it late. Two kinds of delay are not a
  * queue, and predict nothing: a pause, in which no call is answered, and the time of a call that a
  * later one has overtaken. Confined to the event loop.
+ *
+ * <p>The times of refusal, the shortest gap that counts as a pause, and the pace after a pause are
+ * derived from that third and from {@code shortWaitNanos}, and must change with them.
  */
 final class CallWindow {
     static final int MAX_CALLS = 2048;

@@ -26,6 +26,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A stalled or drained leader leaves at once. Every other reason must last for the wait that
  * {@link TransferBackoff} sets.
+ *
+ * <p>A slow disk reports less than the stall that disqualifies a successor, and an idle one is
+ * probed once per first wait of {@code TransferBackoff}. The speed of a successor must have been
+ * measured within that wait.
  */
 public final class LeaderTransferPolicy {
     /** The request id of automatic transfers. */

@@ -17,6 +17,9 @@ import java.util.TreeMap;
  * <p>A leader on the other side <em>yields</em>. It commits nothing through the witness, which
  * would leave the winners' logs too short, and frees the witness to vote. It keeps leading until it
  * is deposed, so a break that ends before an election timer expires changes nothing.
+ *
+ * <p>Yielding starts after the silence at which a leader counts as cut off, and lasts for the
+ * second wait of {@code TransferBackoff}.
  */
 public final class SiteTiebreak {
     private final Environment env;

@@ -11,6 +11,8 @@ import dev.lockstep.raft.core.state.Environment;
  * <p>One entry is timed at a time. Using a witness costs a copy of each write, so a delay counts
  * only if the witness would at least have halved it. Slow entries add their wait to the evidence,
  * and fast ones reduce it. The verdict changes only when the evidence is full or empty.
+ *
+ * <p>A write counts as slow from the same latency as in {@code DiskMonitor}.
  */
 final class FullMajorityPace {
     private final Environment env;

@@ -3,6 +3,9 @@ package dev.lockstep.raft.core.state;
 /**
  * Times this replica's writes, to detect a disk that is stalled or persistently slow. It judges by
  * latency and not by backlog, which backpressure keeps short.
+ *
+ * <p>A write is slow if it takes a fifth of the election timeout and at least two heartbeat
+ * intervals, because the core may learn of a sync one interval late.
  */
 public final class DiskMonitor {
     /** Writes must have been slow for this many election timeouts, and this many samples. */

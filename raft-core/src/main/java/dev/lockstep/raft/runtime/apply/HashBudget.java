@@ -5,6 +5,9 @@ import java.time.Duration;
 /**
  * Keeps the time spent on state hashes to a share of all time. Each hash incurs a debt that passing
  * time repays. Thread-safe.
+ *
+ * <p>The shares are derived from a limit of 5% of a host's time: leaders request 2% for all groups,
+ * and a replica spends at most 4%.
  */
 public final class HashBudget {
     /** The debt that delays nothing, so that a slow first run or a GC pause is not amplified. */

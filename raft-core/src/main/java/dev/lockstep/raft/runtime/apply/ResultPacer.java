@@ -16,9 +16,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>In {@code ResultPacingTest}, all 200 results of a burst arrive. Without the pause, 174 are
  * dropped for a local caller and 172 for a follower, at about the same peak memory.
+ *
+ * <p>{@code ResultPacingTest} simulates 200 commands that unexpectedly return 256 KiB each, with a
+ * budget of 16 MiB. All results are delivered, with a peak of 6.3 MiB. Without the pause, a
+ * callback executor that takes 2 ms per result gets 26 of them (peak 6.6 MiB), and a follower on a
+ * 1 Gbit/s link gets 28 (peak 6.5 MiB).
  */
 public final class ResultPacer {
     private static final long POLL_NANOS = 2_000_000;
+
+    /** The longest pause, well below the default proposal timeout. */
     private static final long MAX_ALLOWANCE_NANOS = 2_000_000_000;
 
     /** The allowance grows back by the time without a pause, divided by this value. */

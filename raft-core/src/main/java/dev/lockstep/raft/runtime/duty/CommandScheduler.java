@@ -25,6 +25,8 @@ final class CommandScheduler implements Duty {
     private static final long MIN_PAUSE_NANOS = 5_000_000;
 
     private static final long MAX_REFUSED_PAUSE_NANOS = 500_000_000;
+
+    /** The longest pause. The finding of a late timer, after 15 s, allows 1.5 times this. */
     private static final long MAX_STUCK_PAUSE_NANOS = 10_000_000_000L;
 
     /** A command that works in batches leaves its deadline in place, so some repeats are normal. */

@@ -52,7 +52,10 @@ import org.slf4j.LoggerFactory;
 public final class HostGroups {
     private static final Logger LOG = LoggerFactory.getLogger(HostGroups.class);
 
-    /** How long a replica that is no initial voter is taken for new without a leader's word. */
+    /**
+     * How long a replica that is no initial voter is taken for new without a leader's word. It
+     * covers an election.
+     */
     private static final int PRESUMED_NEW_ELECTION_TIMEOUTS = 4;
 
     /** Open groups by key. Modified only by this class, under its lock. */

@@ -25,10 +25,16 @@ final class ApplyWindow {
     /** A small window's growth per round, so that a burst reaches full speed in a few rounds. */
     private static final long FAST_GROWTH = 8;
 
-    /** A larger window only doubles, which limits the backlog after a sudden rise in cost. */
+    /**
+     * A larger window only doubles, which limits the backlog after a sudden rise in cost. Without
+     * this cap, a large window grew eightfold just before the cost rose.
+     */
     private static final long FAST_GROWTH_ENTRIES = 1536;
 
-    /** After this time a peak no longer shows what the state machine can take. */
+    /**
+     * After this time a peak no longer shows what the state machine can take. The next burst may
+     * cost more than the last.
+     */
     private static final long PEAK_EXPIRY_NANOS = 1_000_000_000;
 
     /** A large window's growth per round. */
@@ -48,7 +54,10 @@ final class ApplyWindow {
     /** Batches are long enough that a durable state machine's commit is a minor part of each. */
     private static final long STORE_COMMITS = 4;
 
-    /** The cost estimate falls by at most this factor per round. */
+    /**
+     * The cost estimate falls by at most this factor per round. A short round can miss the
+     * expensive commands of a mix.
+     */
     private static final long COST_DECAY_DIVISOR = 4;
 
     private final ApplyLoad load;

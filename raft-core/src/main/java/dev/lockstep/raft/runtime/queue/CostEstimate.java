@@ -4,6 +4,9 @@ package dev.lockstep.raft.runtime.queue;
  * Estimates the time that one call to a state machine takes. Requests are refused on this estimate,
  * so it errs low: it is at most the lowest mean of three consecutive samples, which a pause or a
  * single slow call cannot raise. One thread at a time updates it; any thread may read it.
+ *
+ * <p>The estimate needs three samples, so one slow command or pause does not raise it, and the
+ * excess of a first burst is refused only after that time.
  */
 public final class CostEstimate {
     private static final int SAMPLES = 3;
@@ -13,7 +16,10 @@ public final class CostEstimate {
     /** An estimate expires this long after the next sample was due. */
     private static final long EXPIRY_NANOS = 2_000_000_000;
 
-    /** The span of the moving average, which evens out a mix of cheap and expensive calls. */
+    /**
+     * The span of the moving average, which evens out a mix of cheap and expensive calls. The
+     * average caps the estimate. Without it, a run of expensive commands refused most of a queue.
+     */
     private static final double AVERAGE_NANOS = 1e9;
 
     /** A rise by this factor is not chance, and restarts the moving average. */

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * dropped, and it repeats the first of them once it is admitted. The window grows beyond one chunk
  * only while no other download waits. A download that makes no progress loses its reservation but
  * keeps its file.
+ *
+ * <p>A reservation ranges from one chunk plus the file buffers up to the whole {@code ChunkWindow}.
  */
 public final class DownloadAdmission {
     private static final int IDLE_ELECTION_TIMEOUTS = 4;

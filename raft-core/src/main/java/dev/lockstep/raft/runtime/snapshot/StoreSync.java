@@ -25,7 +25,10 @@ import org.slf4j.Logger;
 final class StoreSync {
     private static final Logger LOG = Loggers.of(ReplicaSnapshots.class);
 
-    /** After a sync this short, so little is unsynced that a checkpoint pauses writes briefly. */
+    /**
+     * After a sync this short, so little is unsynced that a checkpoint pauses writes briefly. It is
+     * a tenth of the default election timeout.
+     */
     private static final long SHORT_SYNC_NANOS = 100_000_000;
 
     private static final int MAX_SYNCS_BEFORE_CHECKPOINT = 3;

@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The list may be out of date, so no class that is replaced while it holds entries or results
  * may be named here: they would stay reachable outside the memory budget. For the same reason a
  * collection is listed only if its field is final, or its elements are of a named class.
+ *
+ * <p>The loop prefetches 32 groups at a time, an estimate of what fits a second-level cache.
  */
 public final class WorkingSet {
     /** The passes of {@link #prefetch}. Each reads what the one before has made reachable. */

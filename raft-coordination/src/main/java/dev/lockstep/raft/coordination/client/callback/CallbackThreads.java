@@ -27,7 +27,10 @@ import org.slf4j.LoggerFactory;
 final class CallbackThreads implements Callbacks {
     private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
     private static final int THREADS_PER_KIND = 256;
+
+    /** The default proposal timeout. */
     private static final long HANG_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final long MIN_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final int TICKS_UNTIL_SLOW = 4;

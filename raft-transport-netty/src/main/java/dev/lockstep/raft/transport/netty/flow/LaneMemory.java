@@ -11,7 +11,8 @@ import dev.lockstep.raft.spi.MemoryUse;
  */
 public final class LaneMemory {
     /**
-     * Over 10,000 votes or heartbeats. A peer that lags by more gains nothing from further ones.
+     * * Over 10,000 votes or heartbeats. A peer that lags by more gains nothing from further ones.
+     * Holds 10,000 heartbeats.
      */
     private static final int MIN_CONTROL_BYTES = 1 << 20;
 

@@ -18,7 +18,10 @@ public final class SendWindow {
     private static final int MIN_BYTES = 16 * 1024;
     private static final int PIECES_PER_WINDOW = 4;
 
-    /** Each probe costs the peer a message, so on a fast link one covers several appends. */
+    /**
+     * Each probe costs the peer a message, so on a fast link one covers several appends. A probe
+     * per 64 KiB cost a message for each large append.
+     */
     private static final int MAX_UNPROBED_BYTES = 512 * 1024;
 
     /** This much data could delay a heartbeat noticeably if the link suddenly became slow. */
