@@ -13,6 +13,8 @@ import java.util.Locale;
  *
  * <p>Arguments: an empty directory, the number of groups (default 10,000), the number of active
  * groups (1,000), and the seconds per measurement (20).
+ *
+ * <p>The hosts run with {@code sleep-after=5s}, {@code -Xmx1g} and the serial collector.
  */
 public final class GroupsBenchmark {
     private static final int MAX_IN_FLIGHT = 100_000;

@@ -17,6 +17,10 @@ import java.util.stream.Stream;
  * three snapshot bytes per command byte.
  *
  * <p>Arguments: a directory, the state in GiB (default 4), and the writes in MiB/s (default 8).
+ *
+ * <p>The hosts run with {@code -Xmx256m}, and writes have 4 KiB. The state machine generates its
+ * contents for each snapshot and checks them on restore, so the heap holds only the library's data.
+ * The live heap is sampled after a full collection every 2 s.
  */
 public final class JoinBenchmark {
     private static final double MIB = 1 << 20;

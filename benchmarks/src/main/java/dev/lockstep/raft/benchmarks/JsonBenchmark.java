@@ -30,6 +30,22 @@ import java.util.function.Supplier;
  * with record keys, and {@link JsonThroughput}.
  *
  * <p>Arguments: a directory, and the parts to run (default: {@code snapshot hash lookup writes}).
+ *
+ * <p>It runs in one JVM with a 2 GiB heap. The first three parts use orders that each have a
+ * mutable list, and report the median of five rounds.
+ *
+ * <ul>
+ *   <li>{@code snapshot}: CPU and elapsed time of the capture, which pauses the apply thread, and
+ *       of writing it; the capture's heap.
+ *   <li>{@code hash}: the same times for the hash with which replicas compare their states.
+ *   <li>{@code lookup}: CPU time of a lookup by a random key, beside a {@code HashMap} with the
+ *       same entries.
+ *   <li>{@code writes}: 500 writes in flight to an inventory of 100 items on three hosts, beside
+ *       the same logic on raw payloads.
+ * </ul>
+ *
+ * <p>In {@code writes}, the two groups take turns of 1 s: ten to warm up, then eleven. The result
+ * is their median ratio. The hosts collect metrics.
  */
 public final class JsonBenchmark {
     private static final List<String> PARTS = List.of("snapshot", "hash", "lookup", "writes");

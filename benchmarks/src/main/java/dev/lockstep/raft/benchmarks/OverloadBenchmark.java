@@ -15,6 +15,9 @@ import java.util.Locale;
  *
  * <p>Arguments: an empty directory, the command size in bytes (default 4,096), and the kind of
  * client: {@code member} (the default) or {@code remote}.
+ *
+ * <p>The peak is the highest rate with 0.5 to 16 MiB in flight. A remote client is a {@code
+ * RaftClient} on loopback.
  */
 public final class OverloadBenchmark {
     private static final int WARM_UP_SECONDS = 20;

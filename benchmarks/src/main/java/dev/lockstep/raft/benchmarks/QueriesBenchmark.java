@@ -8,6 +8,10 @@ import java.util.List;
 /**
  * Measures write latency beside a slow query, with one group on three local host processes and the
  * clients in the leader's process. The argument is an empty directory.
+ *
+ * <p>It sends 500 writes per second from the leader's process, beside one client that repeats a 100
+ * ms query. Three interleaved rounds run no query, a query on the apply thread, and a concurrent
+ * query that computes or blocks. Latency counts from the time at which a write was due.
  */
 public final class QueriesBenchmark {
     private QueriesBenchmark() {}

@@ -18,6 +18,10 @@ import java.util.UUID;
  *
  * <p>Arguments: the {@code lockstep} script, a directory, the number of groups (default 2,000), and
  * optionally {@code --same-name} and {@code --interrupt}.
+ *
+ * <p>Each group has ten commands of 100 bytes and {@code sleep-after=5s}. The killed host is the
+ * one that leads most groups. With {@code --same-name} the new host takes the old name; {@code
+ * --interrupt} kills the command after a third of the groups and runs it again.
  */
 public final class ReplaceBenchmark {
     private static final int BOOTSTRAP_BATCH = 250;

@@ -10,7 +10,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Moves a coordination cluster of release 0.2 to this version while clients hold locks. */
+/**
+ * Moves a coordination cluster of release 0.2 to this version while clients hold locks.
+ *
+ * <p>The checks are:
+ *
+ * <ul>
+ *   <li>Coordination: every structure and session survives a crash, a backup set's restore and a
+ *       rolling upgrade.
+ *   <li>New coordination commands: they are refused beside a released member, and accepted after
+ *       its upgrade.
+ * </ul>
+ */
 class CoordinationUpgradeIT {
     private static final String[] NODES = {"n1", "n2", "n3"};
     private static final List<String> NEW_FEATURES =

@@ -15,6 +15,17 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Upgrades three nodes of release 0.5 with a {@code raft-rocksdb} store, and rolls them back. No
  * store is ever closed. The checks share one cluster, because each JVM costs seconds.
+ *
+ * <p>The checks are:
+ *
+ * <ul>
+ *   <li>RocksDB stores: a killed store resumes with its rows, row hash, session results and
+ *       published checkpoint. Checkpoints travel both ways.
+ *   <li>Partial downloads: the sender and the receiver of a checkpoint are killed and upgraded, and
+ *       the download resumes in the same file.
+ *   <li>Rollback: after all hosts are upgraded, two are rolled back during such a download. Each
+ *       version restores a backup set of the other.
+ * </ul>
  */
 class FifthReleaseIT {
     private static final String[] NODES = {"n1", "n2", "n3"};

@@ -23,6 +23,19 @@ import org.junit.jupiter.api.io.TempDir;
  * Upgrades two nodes and a witness of release 0.4, and rolls them back. They have durable state
  * machines and the JSON types of that release, and proxies verify the checksums of all their
  * connections. The checks share one cluster, because each JVM costs seconds.
+ *
+ * <p>The checks are:
+ *
+ * <ul>
+ *   <li>Stored data: the added JSON types, state hashes and deleted latches survive a crash. A host
+ *       without peers remembers their capabilities, and a witness its groups and log.
+ *   <li>Durable state machines: stores resume beside a full snapshot or one by reference. Full
+ *       snapshots travel both ways, and between upgraded hosts.
+ *   <li>Rollback: with that data, all hosts are upgraded and rolled back. Each version restores a
+ *       backup set of the other.
+ *   <li>Checksums: proxies verify every peer checksum and client frame number. Each side of a mixed
+ *       connection closes it after a wrong one.
+ * </ul>
  */
 class FourthReleaseIT {
     private static final String WITNESS = "w";

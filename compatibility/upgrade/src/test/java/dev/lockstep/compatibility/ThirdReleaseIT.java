@@ -17,6 +17,15 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Upgrades a cluster of release 0.3 that has JSON data, every coordination structure, both quotas
  * and snapshot volumes. The checks share one cluster, because each JVM costs seconds.
+ *
+ * <p>The checks are:
+ *
+ * <ul>
+ *   <li>Stored data: JSON commands and snapshots, every coordination structure, both quotas and
+ *       snapshot volumes open after a crash, and a backup set restores.
+ *   <li>Rollback: with that data, all hosts are upgraded, and one is rolled back and upgraded
+ *       again; snapshots travel both ways.
+ * </ul>
  */
 class ThirdReleaseIT {
     private static final String[] NODES = {"n1", "n2", "n3"};

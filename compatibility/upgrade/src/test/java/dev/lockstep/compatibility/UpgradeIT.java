@@ -16,7 +16,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starts three KV servers of the first release under load and moves them to this version. */
+/**
+ * Starts three KV servers of the first release under load and moves them to this version.
+ *
+ * <p>The checks are:
+ *
+ * <ul>
+ *   <li>Mixed KV cluster: a rolling upgrade under load, with snapshots sent in both directions,
+ *       loses no write.
+ *   <li>New KV commands: they are refused in a mixed cluster and accepted after the upgrade, even
+ *       with a member down.
+ * </ul>
+ */
 class UpgradeIT {
     private static final int WRITES = 30;
 

@@ -30,7 +30,31 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Repeats each {@link Kind}, and checks that nothing remains of the repetitions. */
+/**
+ * Repeats each {@link Kind}, and checks that nothing remains of the repetitions.
+ *
+ * <p>After many repetitions:
+ *
+ * <ul>
+ *   <li>The budget's charges, other than caches, are no higher than before.
+ *   <li>No class has gained objects in proportion to the repetitions. {@code Census} counts what is
+ *       reachable from the hosts, clients and threads, so it finds timers too and needs no garbage
+ *       collection. A failure names the holding fields.
+ *   <li>Threads and open files have not piled up, and the calling threads keep no object of the
+ *       library.
+ * </ul>
+ *
+ * <p>A kind fails only if it leaves something in three rounds. These system properties change a
+ * run:
+ *
+ * <ul>
+ *   <li>{@code lockstep.leaks.count}: repetitions of a kind (default: 64)
+ *   <li>{@code lockstep.leaks.heavy}: repetitions of a kind that starts threads or creates files
+ *       (default: 6)
+ *   <li>{@code lockstep.leaks.only}: a regular expression for the names of the kinds to run
+ *       (default: all)
+ * </ul>
+ */
 @Tag("slow")
 class LeakTest {
     private static final int CHEAP_COUNT = Integer.getInteger("lockstep.leaks.count", 64);

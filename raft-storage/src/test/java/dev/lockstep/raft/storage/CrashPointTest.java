@@ -19,6 +19,8 @@ import org.junit.jupiter.api.Test;
 /**
  * The power goes at each change of the disk that a workload makes, and then again at each that
  * reopening makes.
+ *
+ * <p>The workload has batches, truncations, restarts, peer boots and segment rollovers.
  */
 @Tag("slow")
 @Tag("simulation")

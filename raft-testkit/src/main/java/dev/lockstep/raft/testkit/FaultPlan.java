@@ -16,6 +16,25 @@ import java.util.Map;
  * seed enables a different subset of faults (swarm testing), because a fault that is always present
  * can hide bugs that appear only without it.
  *
+ * <p>Seeds draw these variations:
+ *
+ * <ul>
+ *   <li>2 or 4 hosts instead of 3 or 5: 20%
+ *   <li>one witness: 30% of those with 3 or more hosts
+ *   <li>one or two spare hosts: 40%
+ *   <li>quiescence as early as possible: one third
+ *   <li>durable state machines that lose unsynced commits in a crash: 30%
+ *   <li>checkpoints, in real temporary files: half of those with durable state machines
+ *   <li>messages pass through the production codec: 30%
+ *   <li>only 2 to 64 KiB of the memory budget free for each use: one eighth
+ *   <li>mixed wire versions: half of those with the codec
+ * </ul>
+ *
+ * <p>Spare hosts join with an empty directory, as voters or as learners that are promoted later,
+ * and some replace a dead member. If the group has a witness, one spare is a witness too. Removed
+ * members return as new incarnations, after their disk is wiped or the group is removed from the
+ * running host.
+ *
  * @param nodes the initial number of hosts
  * @param witness the number of the witness host, starting at 1, or 0 for none
  * @param spares the number of additional, empty hosts that may join later

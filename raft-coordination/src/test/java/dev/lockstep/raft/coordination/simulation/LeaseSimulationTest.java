@@ -23,7 +23,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks that a lease exists while its holder believes so, and ends after the holder is gone. */
+/**
+ * Checks that a lease exists while its holder believes so, and ends after the holder is gone.
+ *
+ * <p>A lease must also survive short faults and clock jumps, and get a full TTL after a restart.
+ */
 @Tag("slow")
 class LeaseSimulationTest {
     private static final Duration DEFAULT_TTL = Duration.ofSeconds(10);

@@ -26,7 +26,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks keys with a TTL, lock conditions and deletion by prefix under faults. */
+/**
+ * Checks keys with a TTL, lock conditions and deletion by prefix under faults.
+ *
+ * <p>No key expires early, and all expire in the end. Fenced replacements of a prefix are atomic
+ * and ordered by token.
+ */
 class MapSimulationTest {
     private static final Duration TTL = Duration.ofSeconds(20);
 

@@ -22,7 +22,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks locks, elections and semaphores against {@link PermitModel} under faults. */
+/**
+ * Checks locks, elections and semaphores against {@link PermitModel} under faults.
+ *
+ * <p>Clients never believe that they hold more than the capacity, tokens rise, waiters are served
+ * in order, abandoned requests hold nothing, and the state ends empty.
+ */
 @Tag("slow")
 class PermitSimulationTest {
     private static final Duration RUN = Duration.ofSeconds(60);

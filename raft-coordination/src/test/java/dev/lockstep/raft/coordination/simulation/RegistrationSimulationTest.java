@@ -20,7 +20,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks that a registered key returns after every loss, and never after its close. */
+/**
+ * Checks that a registered key returns after every loss, and never after its close.
+ *
+ * <p>Rival registrations must settle, and a closed one must leave nothing.
+ */
 class RegistrationSimulationTest {
     private static final Duration MOMENT = Duration.ofMillis(300);
 

@@ -13,6 +13,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Runs hosts with default options in heaps of 128 MiB, which finds memory that the budget does not
  * count. A failed run keeps its directory, with the logs and any heap dump.
+ *
+ * <p>A seed draws the G1 or serial collector, 1 to 1,000 groups, and commands and results of 16
+ * bytes to 1 MiB. A client in each process and a remote one send without waiting. No host may run
+ * out of memory or halt, and every group must make progress afterwards.
  */
 @Tag("slow")
 class SmallHeapTest {

@@ -22,7 +22,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three voters and a standby repair their membership under load, with no operator command. */
+/**
+ * Three voters and a standby repair their membership under load, with no operator command.
+ *
+ * <p>The standby is promoted when the leader dies, and a voter that returns with an empty disk is
+ * readmitted. The membership must not change when a voter's links flap, or when a voter dies with
+ * no standby left.
+ */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @Tag("long")
 class AutopilotIT {

@@ -24,6 +24,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * file or deletes it. The rounds cover each kind of file first, then each kind in every mode, then
  * any file. {@code -Dlockstep.damages=N} sets the number of rounds, and {@code -Dlockstep.seed=S}
  * the seed.
+ *
+ * <p>The node must recover, reset itself, or refuse to start with an error that names the file and
+ * a remedy that works. An unknown kind of file fails the test.
  */
 @Timeout(value = 2, unit = TimeUnit.HOURS) // each wait has a bound of its own
 @Tag("long")

@@ -12,7 +12,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Corrupts the files of a stopped node. */
+/**
+ * Corrupts the files of a stopped node.
+ *
+ * <p>The node must recover, or report the loss and rejoin.
+ */
 @Tag("long")
 class CorruptNodeIT {
     @RegisterExtension private final ClusterExtension extension = new ClusterExtension();

@@ -9,7 +9,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Makes the leader's disk fail or hang by injecting faults into its system calls. */
+/**
+ * Makes the leader's disk fail or hang by injecting faults into its system calls.
+ *
+ * <p>The leader must halt or give up leadership.
+ */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @SuppressWarnings("try") // what is injected lasts as long as the block
 @Tag("long")

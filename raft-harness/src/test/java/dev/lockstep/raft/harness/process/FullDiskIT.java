@@ -20,6 +20,8 @@ import redis.clients.jedis.exceptions.JedisDataException;
 /**
  * Simulates a temporarily full disk by failing pwrite64, which writes the log, the snapshots and
  * the small files.
+ *
+ * <p>The server must report {@code DISK_FULL}, and then recover without a restart.
  */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @SuppressWarnings("try") // what is injected lasts as long as the block

@@ -11,7 +11,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Two servers of three share a file system that really is full. */
+/**
+ * Two servers of three share a file system that really is full.
+ *
+ * <p>They must report {@code DISK_FULL}, and then recover without a restart.
+ */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @Tag("long")
 class FullMajorityIT {

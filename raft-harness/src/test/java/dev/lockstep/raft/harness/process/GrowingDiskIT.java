@@ -8,7 +8,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Fills a server's file system, then enlarges it while the server runs. */
+/**
+ * Fills a server's file system, then enlarges it while the server runs.
+ *
+ * <p>The server must report {@code DISK_FULL}, and then recover without a restart.
+ */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @Tag("long")
 class GrowingDiskIT {

@@ -22,7 +22,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Pauses followers, and in some tests kills the leader meanwhile. */
+/**
+ * Pauses followers, and in some tests kills the leader meanwhile.
+ *
+ * <p>With one follower paused, writes must not slow down, and the lagging follower must not be
+ * elected. With both paused, the leader must serve no requests.
+ */
 @Timeout(value = 4, unit = TimeUnit.MINUTES)
 @Tag("long")
 class PausedFollowersIT {

@@ -14,6 +14,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+/**
+ * Pauses the leader while another is elected. It must serve no stale read, and become a follower.
+ */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @Tag("slow")
 class PausedLeaderIT {

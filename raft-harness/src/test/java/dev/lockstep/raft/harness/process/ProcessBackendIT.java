@@ -13,7 +13,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Shows that the backend's faults have an effect on real servers. */
+/**
+ * Shows that the backend's faults have an effect on real servers.
+ *
+ * <p>The faults are a partition, combined disk faults, and a kill of the leader or of all nodes.
+ * Nothing may be lost.
+ */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @Tag("slow")
 class ProcessBackendIT {

@@ -10,7 +10,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Makes reads fail temporarily by injecting faults into a server's system calls. */
+/**
+ * Makes reads fail temporarily by injecting faults into a server's system calls.
+ *
+ * <p>Other servers must supply the entries, and no data may be discarded.
+ */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @SuppressWarnings("try") // what is injected lasts as long as the block
 @Tag("long")

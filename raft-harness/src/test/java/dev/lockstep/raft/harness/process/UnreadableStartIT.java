@@ -12,7 +12,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Makes one file unreadable while its node starts, then readable again. */
+/**
+ * Makes one file unreadable while its node starts, then readable again.
+ *
+ * <p>No data may be discarded.
+ */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @Tag("long")
 class UnreadableStartIT {

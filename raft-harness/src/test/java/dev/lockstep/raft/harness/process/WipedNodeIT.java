@@ -6,6 +6,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+/**
+ * Deletes a follower's directory. It must report {@code AMNESIA}, and cannot vote until it is
+ * replaced.
+ */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @Tag("long")
 class WipedNodeIT {

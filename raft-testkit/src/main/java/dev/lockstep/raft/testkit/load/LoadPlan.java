@@ -12,6 +12,24 @@ import java.time.Duration;
  * limit by {@link #scale}, and the network multiplies payload sizes by it again. Durations and the
  * ratios between sizes are therefore those of the nominal system.
  *
+ * <p>Sizes and durations are drawn log-uniformly, with extra weight on both ends of these ranges:
+ *
+ * <ul>
+ *   <li>state: 1 MiB to 4 GiB; it grows from half that size
+ *   <li>largest command: 1 to 64 MiB; {@code proposalTimeout} is raised if the link needs it
+ *   <li>steady writes: from 64 bytes each; up to 50 per second and half of the link
+ *   <li>link: 5 Mbit/s to 10 Gbit/s, but enough to carry the state in 40 s; 0.2 to 50 ms round trip
+ *   <li>{@code apply}: 10 µs to 10 ms per command; 2 ms in 30% of the runs
+ *   <li>one slow {@code snapshot()} call: 10 ms to 4 s
+ *   <li>writing and restoring a snapshot: 200 MiB/s to 2 GiB/s
+ *   <li>snapshot interval: 64 MiB to the size of the state
+ * </ul>
+ *
+ * <p>The factor is at most 1,024. The production flow control sees real sizes, so transfers take
+ * their real time. The 64 bytes of overhead per entry are not scaled, so small commands reach byte
+ * limits early. The minimum of the default snapshot interval cannot be scaled either, so the
+ * cluster uses a fixed interval and {@code SnapshotCostCheck} covers the default.
+ *
  * @param stateBytes the size to which the state grows
  * @param commandBytes the size of the steady writes
  * @param maxCommandBytes the largest permitted command

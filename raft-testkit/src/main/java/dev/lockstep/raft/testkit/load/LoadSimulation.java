@@ -22,6 +22,34 @@ import java.util.function.BooleanSupplier;
  * network never fail, so there must be no election and no unknown outcome.
  *
  * <p>An instance runs once and is not thread-safe.
+ *
+ * <p>A run proposes the largest command on the leader and on a follower, and then a burst of up to
+ * 12,000 commands in 3 s. Under steady writes, the leader then takes a slow snapshot, and a new
+ * node joins or a follower restarts. The checks are:
+ *
+ * <ul>
+ *   <li>No election follows the first one.
+ *   <li>Every command succeeds or fails with {@code Overloaded}. Single writes and reads, and most
+ *       steady writes, succeed.
+ *   <li>A joining node receives its snapshot at 80% of the link's bandwidth, with 3 s allowed for
+ *       setup.
+ *   <li>The lagging node installs at most one snapshot, and is an up-to-date voter within {@code
+ *       work / (1 - load)}. Here {@code work} is the time to transfer, restore and replay what it
+ *       lacks, and {@code load} is the share of the link or state machine that new writes use. No
+ *       other node installs a snapshot.
+ *   <li>The default snapshot interval writes at most 3 snapshot bytes per command byte.
+ * </ul>
+ *
+ * <p>These checks catch the mutants that remove the following mechanisms, with the violation named:
+ *
+ * <ul>
+ *   <li>flow control of bulk data: election
+ *   <li>scaling of the snapshot interval: snapshot bytes per command byte
+ *   <li>log retention for a lagging follower: second snapshot
+ *   <li>admission by waiting time: unknown outcome
+ *   <li>telling a busy state machine from a stuck one: election
+ *   <li>pipelining of snapshot chunks: transfer time
+ * </ul>
  */
 public final class LoadSimulation {
     /** The coverage conditions that a range of seeds must reach. */

@@ -13,6 +13,10 @@ import java.util.List;
 /**
  * A state machine with the size and the costs of a {@link LoadPlan}. Its state starts at half the
  * planned size and grows by each command until it reaches that size.
+ *
+ * <p>{@code VirtualTime.sleep} suspends a task of an apply or snapshot loop while other loops
+ * continue. Such a task borrows a thread for its stack. Only one thread runs at a time, so the run
+ * stays deterministic.
  */
 final class SizedMachine implements StateMachine {
     /** Apply costs are added up to this before sleeping, because each sleep switches threads. */

@@ -10,6 +10,34 @@ import org.jspecify.annotations.Nullable;
  * Searches the reachable states breadth first, until it reaches a state limit, runs out of states
  * or finds a violation, to which it prints a shortest path. States are identified by 64-bit
  * digests; the chance of a collision among ten million is three in a million.
+ *
+ * <p>A state consists of three servers (in some setups two and a witness, or four) and the messages
+ * in flight. For each server it covers the whole core, the durable and the pending writes, and what
+ * the server has acknowledged. A test checks that states with equal digests behave alike under
+ * different timing.
+ *
+ * <p>A message arrives, arrives twice, arrives after the receiver's leader has timed out, or is
+ * lost. A timer fires. A client proposes, reads or requests a transfer. A disk delays its writes. A
+ * process crashes and restarts with any prefix of its pending writes, including part of one.
+ *
+ * <p>The number of terms, of distinct messages in flight and of external events (everything but
+ * deliveries) on a path is limited; excess messages are dropped. A delivery counts as one step and
+ * an external event as three. Paths start at bootstrap and at states that are too deep to reach,
+ * such as figures 7 and 8 of the Raft paper. The output gives the bounds and says when all states
+ * within them have been visited.
+ *
+ * <p>After each action the explorer checks the following, and prints the path to any violation:
+ *
+ * <ul>
+ *   <li>Election safety, log matching, state machine safety and the core's invariants hold.
+ *   <li>Leader completeness holds, as does its induction step: no quorum would elect a server that
+ *       lacks a committed entry.
+ *   <li>A leader has the votes of a quorum. Its commits are durable on a quorum and never dropped.
+ *   <li>No server votes twice in a term, or announces a term or acknowledges an entry that is not
+ *       on its disk.
+ *   <li>A witness never leads, and follows the same rules as in the simulator.
+ *   <li>A linearizable read sees everything committed before it.
+ * </ul>
  */
 final class Explorer {
     /**

@@ -20,6 +20,22 @@ import java.util.stream.Stream;
 /**
  * Implements {@code raft-testkit/mutants}, which reports the test and the seed that catch each
  * mutant.
+ *
+ * <p>The tests that a mutant names run first. If its hints miss, the runner searches the protocol
+ * tests and scenarios, then the runtime, storage and host tests; a storage mutant starts with the
+ * storage tests. If no test fails, seeds run for up to 60 CPU minutes ({@code --budget}). {@code
+ * --beside 30} also gives a caught mutant 30 CPU seconds of seeds, to show what the simulator finds
+ * alone.
+ *
+ * <p>A failure counts only if the same test or seed passes without the mutant, which is checked
+ * once per run. A test's timeout or crash may be due to a busy machine, so that test must then pass
+ * without the mutant and fail with it again. Each of these runs has its own JVM. Only the edited
+ * files are compiled, or their whole modules if a signature or a constant changes. Maven runs first
+ * if a source has changed, unless {@code --no-build} is given.
+ *
+ * <p>Each output row names the failing test and seed and their CPU time, including JVM startup.
+ * Rows appear as mutants finish, so a selection such as {@code 400-9999} resumes an interrupted
+ * run.
  */
 final class Mutants {
     private static final String USAGE =

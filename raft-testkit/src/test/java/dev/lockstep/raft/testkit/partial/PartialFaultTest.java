@@ -11,7 +11,29 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 
-/** Runs each seed with and without voluntary transfers, and checks the {@link Bounds}. */
+/**
+ * Runs each seed with and without voluntary transfers, and checks the {@link Bounds}.
+ *
+ * <p>A seed draws the fault, three or five hosts, a witness, priorities, one or three groups, and
+ * periodic balancing. Each full host writes to each group twice a second.
+ *
+ * <p>In the baseline without voluntary transfers, the network makes every follower report a stall
+ * and drops {@code ReachProbe}. A mistaken transfer may cost two leader changes and four election
+ * timeouts of writes. If each at least doubles the next wait, a run has at most four, and its
+ * second half one. The checks are:
+ *
+ * <ul>
+ *   <li>Leader changes, time without writes and failed writes exceed the baseline's by no more than
+ *       those mistakes cost.
+ *   <li>Over all seeds, the time without writes is less than the baseline's.
+ *   <li>A faulty follower does not move a healthy leader, apart from one attempt if it loses large
+ *       packets, and the return to a preferred host after it.
+ *   <li>No replica halts, no healthy host refuses a write as {@code Overloaded}, and no group stops
+ *       for eight election timeouts.
+ *   <li>Under a continuous fault, writes run at the pace of the healthy majority, and leadership
+ *       avoids a broken link.
+ * </ul>
+ */
 class PartialFaultTest {
     private static final int QUICK_SEEDS = Plan.Kind.values().length;
     private static final int SEEDS =
