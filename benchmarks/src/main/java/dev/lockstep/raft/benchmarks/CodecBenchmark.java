@@ -47,6 +47,9 @@ import org.openjdk.jmh.annotations.State;
  *
  * <p>The samples cover every hand-written format. RequestVote represents the other messages, which
  * the transport sends as a generated message in a hand-written envelope.
+ *
+ * <p>The baseline copies each decoded payload once, because a {@code ByteString} exposes its array
+ * only through an unsafe callback API.
  */
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)

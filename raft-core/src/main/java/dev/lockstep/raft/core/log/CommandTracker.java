@@ -8,6 +8,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks whether a replica has seen an application command of its history. A command counts from
  * the moment it is appended, so a replica that has seen none has acknowledged none.
+ *
+ * <p>Opening reads the log up to its first command, and a snapshot's header says if the snapshot
+ * covers no command.
  */
 public final class CommandTracker {
     private final @Nullable Predicate<Entry> isUpkeep;

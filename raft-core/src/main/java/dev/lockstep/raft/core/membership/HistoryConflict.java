@@ -29,6 +29,32 @@ import org.jspecify.annotations.Nullable;
  * node that both sides list as a member counts for neither until it reports. Each replica's own
  * side is therefore a subset of what its opponent counts against itself, so of two replicas that
  * have leaders at most one continues. A leftover host without a leader counts only itself.
+ *
+ * <p>A replica reports one of three states of its commands:
+ *
+ * <ul>
+ *   <li>{@code NONE}: it is a full voter and has seen no command. It halts on meeting another
+ *       history, unless that reports {@code NONE} too, in which case it counts hosts.
+ *   <li>{@code POSSIBLE}: it has seen none, but is a witness or not yet a voter. It acts as for
+ *       {@code SOME}.
+ *   <li>{@code SOME}: it has seen one, or a member has told it so. It counts hosts if the other
+ *       reports {@code SOME} or sends no report, and otherwise continues.
+ * </ul>
+ *
+ * <p>If a replica without commands meets a history that may have some, it tells the other members
+ * of its own group. Members with {@code NONE} halt, and members with {@code SOME} respond that they
+ * have commands. Each change of the report is sent to the other history, so a write that races with
+ * the meeting leads to a count of hosts. Both sides may then halt.
+ *
+ * <p>Version 0.3 reports nothing and always counts hosts. Earlier versions do not report their
+ * members and rarely halt, so a replica also halts if they hold a majority of their history's
+ * initial voters. The exception is a member's node that was wiped and bootstrapped alone, which
+ * counts as one host.
+ *
+ * <p>{@code recover-group} keeps the cluster's name, so the former members can still connect. It
+ * removes them from the log's configurations, which makes them unknown senders. A successor with a
+ * leader reports the earlier history's members as its own, so that a version that only counts hosts
+ * halts too.
  */
 final class HistoryConflict {
     private record Report(

@@ -36,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  * It also asks an unknown leader or candidate, and ignores it until it has responded, because
  * entries of two histories can have equal positions. {@link HistoryConflict} decides whether a
  * replica that has met another history must halt.
+ *
+ * <p>A sole voter delays its first election until the listed hosts have responded or its election
+ * timer expires, and then asks the silent ones again.
  */
 public final class HistoryGuard {
     private final Environment env;

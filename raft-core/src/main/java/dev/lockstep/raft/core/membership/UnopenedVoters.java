@@ -15,6 +15,10 @@ import org.jspecify.annotations.Nullable;
  * The voters whose hosts run without opening a group that already has a bootstrap record, as after
  * the rollback of the release that added it. Only a response counts, because a silent host may be
  * down or halted. The verdict affects health reports, never the protocol.
+ *
+ * <p>Until it first serves, a replica without a leader asks its voters once per election timeout
+ * whether they have opened the group. While one responds that it has not, the group does not count
+ * against readiness.
  */
 public final class UnopenedVoters {
     /** The queries for which a response stays valid. They cover the election once a host opens. */

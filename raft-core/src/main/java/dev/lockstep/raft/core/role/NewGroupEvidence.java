@@ -11,6 +11,10 @@ import java.util.TreeSet;
  * Tells a new group, which some hosts have yet to open, from an existing one that is unavailable.
  * Only a response counts: a silent host may be down, or may store the group without having opened
  * it. The verdict affects health reports, never whether the group is bootstrapped.
+ *
+ * <p>A group is pending once all other initial voters and all connected hosts have responded that
+ * they have no record, and at least one of them has not opened the group. Without {@code
+ * sharedMembership}, every listed peer must respond too.
  */
 final class NewGroupEvidence {
     /** The hosts that must respond; empty until this host serves another group. */

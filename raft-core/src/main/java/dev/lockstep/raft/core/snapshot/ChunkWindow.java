@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A timeout cannot tell a lost chunk from a slow one, but a <em>probe</em> can. It requests the
  * file's last byte, and its response queues behind the chunks requested before it. Those that are
  * still missing when it arrives are requested again.
+ *
+ * <p>A probe is sent after a gap or an election timeout of silence.
  */
 final class ChunkWindow {
 

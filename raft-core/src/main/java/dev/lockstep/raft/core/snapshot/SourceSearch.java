@@ -12,6 +12,10 @@ import org.jspecify.annotations.Nullable;
  * Finds the replica that has a partly downloaded file which the leader lacks, as after a restart of
  * the sender. The search lasts about as long as starting again would take, so a sender that never
  * returns at most doubles the loss.
+ *
+ * <p>The follower probes its last sender, or after its own restart all members that it knows. It
+ * gives up after as long as the download has taken, at most 60 election timeouts. A fast download
+ * still gets one election timeout per 12 MiB, up to ten.
  */
 final class SourceSearch {
     /** The longest search, in election timeouts: the time that a leader allows for a restart. */

@@ -10,6 +10,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It starts with the first message from a leader. Without a leader the replica votes, because
  * the operator has cleared the fault to regain a quorum with this copy.
+ *
+ * <p>It applies in each of the 15 boots after the fault was cleared, and ends when the follower has
+ * reached the commit index that the first append carried. Meanwhile the follower votes only for
+ * that leader, or for a candidate whose log reaches that index and ends in the append's term or a
+ * later one.
  */
 public final class Abstention {
     /** The index to reach while only a heartbeat has arrived. */

@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * RemovalNotice} of the same history, whose sender obtained a read index after the question, and
  * whose commit covers the whole local log. Silence and hosts without the group prove nothing. The
  * core is not told, so the replica votes as before, and can be added again.
+ *
+ * <p>A notice is also ignored if the replica has heard a leader since it asked.
  */
 final class RemovalCheck {
     /** The election timeouts before the first question, which let an ordinary election finish. */

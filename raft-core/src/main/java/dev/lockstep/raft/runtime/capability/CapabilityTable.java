@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * logical clock: the wall clock decides only between hosts that did not know each other's.
  *
  * <p>Reading is thread-safe. Changes to other hosts' entries are confined to the first core loop.
+ *
+ * <p>An observation's stamp is the observer's wall clock, or one more than the previous stamp if
+ * that is later.
  */
 public final class CapabilityTable implements MemberReleases {
     /** Beyond this number, the oldest observation of a host that is not connected is dropped. */

@@ -30,6 +30,8 @@ import org.slf4j.Logger;
  *
  * <p>No probes or timers run while no replica is quiescent. Confined to the first core loop unless
  * noted.
+ *
+ * <p>Followers are woken in random order over half an election timeout.
  */
 public final class HostFailureDetector {
     private static final Logger LOG = Loggers.of(HostFailureDetector.class);

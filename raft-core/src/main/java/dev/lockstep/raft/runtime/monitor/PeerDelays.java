@@ -19,6 +19,11 @@ import org.slf4j.Logger;
  *
  * <p>Only a response that arrives late counts. Silence does not, so a dead or partitioned peer is
  * detected as fast as before. Confined to the core loop.
+ *
+ * <p>A follower uses its leader's response time, and the other roles use that of the fastest
+ * quorum. Heartbeats slow down to no fewer than two per election timeout, and a queued one is
+ * skipped if a later one has arrived. A stretch ends after a few prompt responses or a disconnect,
+ * or expires.
  */
 public final class PeerDelays {
     private static final Logger LOG = Loggers.of(PeerDelays.class);

@@ -35,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  * them. Otherwise every deploy would stop writes while its last host restarts.
  *
  * <p>Confined to the core loop.
+ *
+ * <p>A batch is one {@code CheckCommands} with up to {@code maxAppendBytes} of commands, and is
+ * repeated after half an election timeout.
  */
 public final class TrialDecoding {
     private static final int MAX_REASON_CHARS = 200;

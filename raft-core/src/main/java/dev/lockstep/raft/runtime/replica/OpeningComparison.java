@@ -33,6 +33,9 @@ import org.slf4j.Logger;
  * have changed, so a replica that could not be compared is compared later. It resumes if the leader
  * finds a difference without a majority. A difference is recorded on disk, and the absence of the
  * other replicas never ends it. Confined to the core loop.
+ *
+ * <p>If a busy replica misses the urgent comparison, this one asks for another after a random pause
+ * that doubles.
  */
 final class OpeningComparison {
     private static final Logger LOG = Loggers.of(OpeningComparison.class);

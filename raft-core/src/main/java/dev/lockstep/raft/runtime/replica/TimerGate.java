@@ -42,6 +42,10 @@ import org.slf4j.Logger;
  *
  * <p>Equal versions prove nothing, because a deploy may leave the version to a second restart.
  * Confined to the core loop.
+ *
+ * <p>A {@code CheckCommands} without commands asks for the member's next scheduled command. A
+ * different answer from a member that has applied less than the leader had at its first attempt
+ * counts as silence.
  */
 final class TimerGate {
     private static final Logger LOG = Loggers.of(TimerGate.class);

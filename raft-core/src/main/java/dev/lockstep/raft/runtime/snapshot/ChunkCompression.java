@@ -12,6 +12,11 @@ import java.util.zip.Inflater;
 /**
  * Deflates and inflates snapshot chunks. Each chunk is a stream of its own, so chunks can be
  * repeated, reordered and mixed with plain ones, and no native memory outlives a call.
+ *
+ * <p>The runtime does both on the receive loop, in order with plain chunks, and charges both forms
+ * to the memory budget. A chunk is compressed only if a sample of it, and then the whole chunk,
+ * shrinks by at least an eighth. A corrupt chunk counts as lost, and the rest of its file is
+ * requested plain.
  */
 final class ChunkCompression {
     /** The native memory of a deflater. */

@@ -24,7 +24,10 @@ public final class SendWindow {
      */
     private static final int MAX_UNPROBED_BYTES = 512 * 1024;
 
-    /** This much data could delay a heartbeat noticeably if the link suddenly became slow. */
+    /**
+     * This much data could delay a heartbeat noticeably if the link suddenly became slow. A control
+     * frame that follows this much unprobed data gets a probe ahead of it.
+     */
     private static final int SIGNIFICANT_BYTES = 64 * 1024;
 
     private static final long MILLI = 1_000_000;
