@@ -22,9 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Checks that a writer overlaps no other holder, also across a downgrade.
- */
+/** Checks that a writer overlaps no other holder, also across a downgrade. */
 @SuppressWarnings("LockNotBeforeTry") // the order of locking and unlocking is under test
 class ReadWriteLockSimulationTest {
     private static final Duration SECOND = Duration.ofSeconds(1);

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Snapshots have three turns, one more than there are threads that write them. A turn lapses
  * after 1 s without a capture, after 10 s without output, or after waiting 10 s for running work of
- * its own group. Each turn that has lapsed in the same way adds that time again: after two,
- * a third lapses after 30 s without output.
+ * its own group. Each turn that has lapsed in the same way adds that time again: after two, a third
+ * lapses after 30 s without output.
  */
 public final class CaptureTurns {
     private static final long CHECK_NANOS = Duration.ofSeconds(1).toNanos();

@@ -13,9 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Checks that a clock jump moves only the wall clock.
- */
+/** Checks that a clock jump moves only the wall clock. */
 @Tag("slow")
 class FakeClockIT {
     @Test
