@@ -23,7 +23,8 @@ class ManualSamplesTest {
                                 ".java",
                                 "examples/guide/src",
                                 "examples/counter/src",
-                                "examples/scheduler/src"));
+                                "examples/scheduler/src",
+                                "examples/shards/src"));
         String manual = read(".md", "README.md", "docs/guides", "docs/operations");
         List<String> blocks = BLOCK.matcher(manual).results().map(block -> block.group(1)).toList();
 
