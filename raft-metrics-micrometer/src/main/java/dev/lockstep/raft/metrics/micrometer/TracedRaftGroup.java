@@ -1,5 +1,7 @@
 package dev.lockstep.raft.metrics.micrometer;
 
+import java.util.Optional;
+import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.MembershipChange;
@@ -88,6 +90,11 @@ final class TracedRaftGroup extends TracedGroup implements RaftGroup {
     @Override
     public boolean isRemoved() {
         return group.isRemoved();
+    }
+
+    @Override
+    public Optional<ReplicaId> localReplica() {
+        return group.localReplica();
     }
 
     @Override
