@@ -35,6 +35,8 @@ import dev.lockstep.raft.node.TypedSession;
 import dev.lockstep.raft.rocksdb.ReadView;
 import dev.lockstep.raft.rocksdb.RocksStateMachine;
 import dev.lockstep.raft.rocksdb.Transaction;
+import dev.lockstep.raft.shards.ShardClient;
+import dev.lockstep.raft.shards.ShardSession;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.MemoryBudget;
@@ -110,6 +112,14 @@ final class Kinds {
                     command.join();
                 },
                 TypedSession.class);
+        onGroups(
+                "session of shards",
+                (group, name) -> {
+                    try (var session = ShardClient.of(shard -> group, "set", 1).openSession()) {
+                        session.propose(name, Payload.EMPTY).join();
+                    }
+                },
+                ShardSession.class);
         onGroups(
                 "cancelled opening of a session",
                 (group, name) -> {

@@ -1,12 +1,11 @@
 package dev.lockstep.raft.metrics.micrometer;
 
-import java.util.Optional;
-import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.QuotaUse;
+import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.node.Backup;
 import dev.lockstep.raft.node.GroupReport;
 import dev.lockstep.raft.node.GroupStatus;
@@ -14,6 +13,7 @@ import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
