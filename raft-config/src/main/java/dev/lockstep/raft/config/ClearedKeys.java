@@ -80,7 +80,7 @@ final class ClearedKeys {
         }
     }
 
-    private static List<String> files(String tls) {
+    static List<String> files(String tls) {
         return Stream.of("certificate", "key", "trusted", "key-store", "trust-store")
                 .map(tls::concat)
                 .toList();

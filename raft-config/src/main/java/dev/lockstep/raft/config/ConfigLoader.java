@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * key. Keys ignore letter case and the separators {@code . - _}, and may start with {@code
  * lockstep.}. An empty string or collection clears a key that an earlier source has set, unless it
  * comes from the environment. A system property or an {@linkplain #arguments argument} cannot clear
- * a key that turns on authentication or TLS.
+ * a key that turns on authentication or TLS, except TLS files where plaintext is chosen too.
  *
  * <p>Adding a source throws {@link IllegalArgumentException} if it has an unknown key, or two
  * different values for one key. Not thread-safe.
@@ -49,6 +49,11 @@ public final class ConfigLoader {
     private final Map<KeyName, Setting> cleared = new LinkedHashMap<>();
 
     private final EmptiedGuards guards = new EmptiedGuards();
+
+    private int sources;
+
+    /** The name of the latest source, if it holds arguments. These may be added one by one. */
+    private @Nullable String argumentSource;
 
     ConfigLoader() {}
 
@@ -99,7 +104,7 @@ public final class ConfigLoader {
                         .filter(key -> Objects.equals(all.get(key), System.getProperty(key)))
                         .map(key -> key.substring(prefix.length()))
                         .collect(Collectors.toSet());
-        return add(layer, true, setting -> !system.contains(setting.key()));
+        return add(layer, sources + 1, true, setting -> !system.contains(setting.key()));
     }
 
     /** Adds a map of strings, numbers, booleans, durations, paths, collections or nested maps. */
@@ -119,13 +124,16 @@ public final class ConfigLoader {
     /**
      * Adds values that a launch script may have left empty by accident, such as command-line
      * arguments. Unlike {@link #map(Map, String)}, they cannot turn authentication or TLS off by
-     * being empty: loading fails instead.
+     * being empty: loading fails instead, unless a {@code plaintext} key asks for no TLS.
      *
      * @param source the values' origin in error messages
      * @since 0.6
      */
     public ConfigLoader arguments(Map<String, ?> values, String source) {
-        return add(flatten(values, source), true, setting -> false);
+        int position = Objects.equals(source, argumentSource) ? sources : sources + 1;
+        add(flatten(values, source), position, true, setting -> false);
+        argumentSource = source;
+        return this;
     }
 
     /** Adds this process's environment, as {@link #environment(Map)} does. */
@@ -164,7 +172,7 @@ public final class ConfigLoader {
             }
         }
         // A variable is often empty by accident.
-        return add(layer, false, setting -> false);
+        return add(layer, sources + 1, false, setting -> false);
     }
 
     /**
@@ -199,8 +207,9 @@ public final class ConfigLoader {
     public RaftClient.Builder loadClient() {
         Map<String, Setting> byKey = new TreeMap<>();
         settings.forEach((key, setting) -> byKey.put(key.name(), setting));
-        guards.checkClient(byKey);
-        new ClearedKeys(byKey, clearedByKey()).removeDependents();
+        Map<String, Setting> clearedKeys = clearedByKey();
+        guards.checkClient(byKey, clearedKeys);
+        new ClearedKeys(byKey, clearedKeys).removeDependents();
         return ClientConfig.client(new Settings(byKey));
     }
 
@@ -211,10 +220,11 @@ public final class ConfigLoader {
     }
 
     private ConfigLoader add(List<Setting> layer) {
-        return add(layer, true, setting -> true);
+        return add(layer, sources + 1, true, setting -> true);
     }
 
-    private ConfigLoader add(List<Setting> layer, boolean mayClear, Predicate<Setting> deliberate) {
+    private ConfigLoader add(
+            List<Setting> layer, int position, boolean mayClear, Predicate<Setting> deliberate) {
         Map<KeyName, Setting> added = new LinkedHashMap<>();
         for (Setting setting : layer) {
             Setting other = added.put(resolve(setting), setting);
@@ -223,6 +233,8 @@ public final class ConfigLoader {
                         other + " and " + setting + " give one key different values; remove one");
             }
         }
+        sources = position;
+        argumentSource = null;
         added.forEach(
                 (key, setting) -> {
                     boolean overrides = settings.remove(key) != null || cleared.remove(key) != null;
@@ -232,7 +244,7 @@ public final class ConfigLoader {
                                     && !REQUIRED.contains(key.name())
                                     && "".equals(setting.value());
                     (clears ? cleared : settings).put(key, setting);
-                    guards.record(key.name(), setting, deliberate.test(setting));
+                    guards.record(key.name(), setting, position, deliberate.test(setting));
                 });
         return this;
     }

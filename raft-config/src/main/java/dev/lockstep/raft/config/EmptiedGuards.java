@@ -16,6 +16,8 @@ final class EmptiedGuards {
     /** The values of each guard, latest first, back to the last one that was written out. */
     private final Map<String, Deque<Setting>> history = new HashMap<>();
 
+    private final PlaintextChoice plaintext = new PlaintextChoice();
+
     private static Map<String, List<String>> guards() {
         Map<String, List<String>> guards = new TreeMap<>();
         guards.put("transport.listed-peers-only", List.of());
@@ -37,10 +39,12 @@ final class EmptiedGuards {
     /**
      * Records a value that overrides the key's earlier ones.
      *
+     * @param source the position of its source
      * @param deliberate whether it comes from a file or from code. Even there, only a string is
      *     written out; another object may stand for a placeholder.
      */
-    void record(String key, Setting setting, boolean deliberate) {
+    void record(String key, Setting setting, int source, boolean deliberate) {
+        plaintext.record(key, source);
         if (GUARDS.containsKey(key)) {
             Deque<Setting> values = history.computeIfAbsent(key, unused -> new ArrayDeque<>());
             if (deliberate && setting.value() instanceof String) {
@@ -58,12 +62,14 @@ final class EmptiedGuards {
         }
         for (String port : List.of("client-server.", "admin.")) {
             if (remaining.containsKey(port + "listen")) {
-                refuse(port, remaining, "");
+                checkSection(port, remaining, cleared);
             }
         }
         // Code may still give the admin endpoint an address. It then meets the empty value.
         for (String key : GUARDS.keySet()) {
-            if (key.startsWith("admin.") && cleared.containsKey(key)) {
+            if (key.startsWith("admin.")
+                    && !remaining.containsKey("admin.listen")
+                    && cleared.containsKey(key)) {
                 emptied(key, remaining).ifPresent(setting -> remaining.put(key, setting));
             }
         }
@@ -71,8 +77,35 @@ final class EmptiedGuards {
     }
 
     /** Refuses an emptied guard of a remote client. */
-    void checkClient(Map<String, Setting> remaining) {
-        refuse("client.", remaining, "");
+    void checkClient(Map<String, Setting> remaining, Map<String, Setting> cleared) {
+        checkSection("client.", remaining, cleared);
+    }
+
+    /** Counts empty TLS files as cleared if plaintext was chosen. That never excuses a token. */
+    private void checkSection(
+            String section, Map<String, Setting> remaining, Map<String, Setting> cleared) {
+        refuse(section + "token", remaining, "");
+        List<String> files =
+                ClearedKeys.files(section + "tls.").stream()
+                        .filter(
+                                key ->
+                                        remaining.containsKey(key)
+                                                || emptied(key, remaining).isPresent())
+                        .toList();
+        if (files.isEmpty()
+                || files.stream()
+                        .map(remaining::get)
+                        .anyMatch(file -> file != null && hasValue(file))
+                || !plaintext.isMade(section, files, new Settings(remaining))) {
+            refuse(section + "tls.", remaining, PlaintextChoice.remedy(section));
+            return;
+        }
+        for (String key : files) {
+            Setting blank = remaining.remove(key);
+            if (blank != null) {
+                cleared.put(key, blank);
+            }
+        }
     }
 
     private void refuse(String prefix, Map<String, Setting> remaining, String otherRemedy) {

@@ -127,6 +127,13 @@ final class EnvironmentSettings {
                         || names().anyMatch(name -> spells(name, key)));
     }
 
+    /** Returns whether a section, such as {@code client}, names a TLS file. */
+    boolean hasTls(String section) {
+        return Stream.of("certificate", "key", "trusted", "key-store", "trust-store")
+                .map(file -> section + ".tls." + file)
+                .anyMatch(key -> has(key) && emptiedBy(key).isEmpty());
+    }
+
     /** Returns the names, as they were written, of the settings that start with a key. */
     List<String> startingWith(String key) {
         return names().filter(name -> fold(name).startsWith(fold("lockstep." + key)))

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.spring;
 
+import dev.lockstep.raft.config.ConfigLoader;
 import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.config.HostConfig;
@@ -121,27 +122,26 @@ final class ShardsConfiguration {
             ClientServer server,
             List<RaftClientCustomizer> customizers) {
         EnvironmentSettings settings = new EnvironmentSettings(environment);
-        if (!settings.startingWith("client-server.tls").isEmpty()
+        if (settings.hasTls("client-server")
                 && settings.startingWith("client.tls").isEmpty()
                 && customizers.isEmpty()) {
             throw new IllegalArgumentException(
                     "lockstep.client-server.tls is set, and this member calls the shards as a"
                             + " client of that port; set lockstep.client.tls.* too");
         }
-        RaftClient.Builder builder =
-                settings.addTo(HostConfig.loader())
-                        .map(Map.of("client.seeds", server.address()))
-                        .loadClient();
+        ConfigLoader loader =
+                settings.addTo(HostConfig.loader()).map(Map.of("client.seeds", server.address()));
         Binder binder = Binder.get(environment);
+        if (!settings.has("client.plaintext") && !settings.hasTls("client")) {
+            binder.bind("lockstep.client-server.plaintext", Boolean.class)
+                    .ifBound(plaintext -> loader.map(Map.of("client.plaintext", plaintext)));
+        }
+        RaftClient.Builder builder = loader.loadClient();
         if (settings.has("client-server.token")
                 && settings.startingWith("client.token").isEmpty()) {
             binder.bind("lockstep.client-server.token", String.class)
                     .map(String::strip)
                     .ifBound(builder::token);
-        }
-        if (!settings.has("client.plaintext") && settings.startingWith("client.tls").isEmpty()) {
-            binder.bind("lockstep.client-server.plaintext", Boolean.class)
-                    .ifBound(builder::plaintext);
         }
         customizers.forEach(customizer -> customizer.customize(builder));
         return builder.build();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import org.springframework.core.env.SimpleCommandLinePropertySource;
 import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.shards.ShardClient;
@@ -151,6 +152,33 @@ class ShardsConfigurationTest {
                             });
         }
         assertThat(writer.sum).hasValue(4 * KEYS);
+    }
+
+    @Test
+    @Tag("slow")
+    void launchTurnsOffTheTlsOfAMemberAndItsClient() throws IOException {
+        try (HeldPorts ports = new HeldPorts()) {
+            String peers = ports.next("n1");
+            ports.letHostsListen();
+            var launch =
+                    new SimpleCommandLinePropertySource(
+                            "--lockstep.client-server.tls.key-store=${UNSET_KEY_STORE:}",
+                            "--lockstep.client.tls.trusted=",
+                            "--lockstep.client-server.plaintext=true");
+            member("n1", peers)
+                    .withPropertyValues(
+                            "lockstep.client-server.tls.key-store=production",
+                            "lockstep.client.tls.trusted=production")
+                    .withInitializer(
+                            context ->
+                                    context.getEnvironment().getPropertySources().addFirst(launch))
+                    .run(
+                            context -> {
+                                Shards shards = context.getBean(Shards.class);
+                                shards.awaitReady().join();
+                                assertThat(addAndSum(shards)).isEqualTo(KEYS);
+                            });
+        }
     }
 
     private void callFromEverywhere(ApplicationContext first, ApplicationContext second) {
