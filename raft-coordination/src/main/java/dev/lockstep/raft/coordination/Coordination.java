@@ -1,5 +1,8 @@
 package dev.lockstep.raft.coordination;
 
+import dev.lockstep.raft.runtime.request.Reachability;
+import dev.lockstep.raft.coordination.client.OutageLog;
+import dev.lockstep.raft.coordination.client.member.ReplicaReachability;
 import dev.lockstep.raft.coordination.client.Connection;
 import dev.lockstep.raft.coordination.client.ConnectionMonitor;
 import dev.lockstep.raft.coordination.client.DirectGroup;
@@ -106,12 +109,20 @@ public final class Coordination implements AutoCloseable {
         holds = new ThreadHolds(connection, builder.leaseTtl, builder.releaseLocksOfEndedThreads);
         defaultMaxHoldTime = builder.maxHoldTime;
         tokenWaiters = new TokenWaiters(connection);
-        latchWaiters = new LatchWaiters(connection);
+        OutageLog outage = new OutageLog(connection, reachability(group, host));
+        latchWaiters = new LatchWaiters(connection, outage);
         permits =
                 new Permits(
                         connection,
-                        new Acquisitions(connection, keeper, builder.leaseTtl),
+                        new Acquisitions(connection, keeper, builder.leaseTtl, outage),
                         metrics);
+    }
+
+    private Reachability reachability(GroupClient group, @Nullable RaftHost host) {
+        if (group instanceof RaftGroup local) {
+            return new ReplicaReachability(local, host);
+        }
+        return connection.group() instanceof Reachability remote ? remote : () -> null;
     }
 
     /** Calls {@link Builder#open} with the default settings. */

@@ -54,7 +54,11 @@ final class Permits {
     }
 
     Handle start(PermitRequest request, @Nullable Duration timeout) {
-        Acquisition acquisition = acquisitions.start(request, timeout, maxHoldTime);
+        return start(request, timeout, /* forCallback= */ false);
+    }
+
+    private Handle start(PermitRequest request, @Nullable Duration timeout, boolean forCallback) {
+        Acquisition acquisition = acquisitions.start(request, timeout, maxHoldTime, forCallback);
         boolean campaign = request.queue().startsWith(PermitRequest.ELECTION);
         if (campaign) {
             connection.standingWork().until(acquisition.ended());
@@ -67,12 +71,13 @@ final class Permits {
     }
 
     CompletableFuture<Permit> acquireAsync(PermitRequest request) {
-        Handle handle = start(request, null);
+        Handle handle = start(request, null, /* forCallback= */ true);
         return connection.expose(handle.result().thenApply(Optional::orElseThrow), handle::abandon);
     }
 
     CompletableFuture<Optional<Permit>> tryAcquireAsync(PermitRequest request, Duration timeout) {
-        Handle handle = start(request, Objects.requireNonNull(timeout, "timeout"));
+        Handle handle =
+                start(request, Objects.requireNonNull(timeout, "timeout"), /* forCallback= */ true);
         return connection.expose(handle.result(), handle::abandon);
     }
 

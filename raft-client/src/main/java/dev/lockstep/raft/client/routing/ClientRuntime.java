@@ -1,5 +1,6 @@
 package dev.lockstep.raft.client.routing;
 
+import dev.lockstep.raft.runtime.request.Reachability;
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.NetworkLoop;
 import dev.lockstep.raft.client.wire.Request;
@@ -58,6 +59,7 @@ public final class ClientRuntime {
     private final AtomicLong urgentBytes = new AtomicLong();
     private final AtomicLong undeliveredBytes = new AtomicLong();
     private final Map<String, GroupHistory> histories = new ConcurrentHashMap<>();
+    private final Map<String, Reachability.Problem> problems = new ConcurrentHashMap<>();
     private boolean closed; // guarded by this
 
     // Confined to the loop.
@@ -121,6 +123,11 @@ public final class ClientRuntime {
     @Nullable UUID historyId(String group) {
         GroupHistory history = histories.get(group);
         return history == null ? null : history.id();
+    }
+
+    /** Returns why a group had no usable leader at the last tick, from any thread. */
+    Reachability.@Nullable Problem problem(String group) {
+        return problems.get(group);
     }
 
     Set<RemoteSession> sessions() {
@@ -345,6 +352,7 @@ public final class ClientRuntime {
             return false;
         }
         group.members().forEach(this::referred);
+        problems.remove(name);
         histories.computeIfPresent(name, (same, history) -> history.isKnown() ? history : null);
         return true;
     }
@@ -358,6 +366,7 @@ public final class ClientRuntime {
         spareConnections.values().removeIf(Connection::isClosed);
         groups.entrySet().removeIf(group -> forgetIfObsolete(group.getKey(), group.getValue()));
         groups.values().forEach(group -> group.tick(elapsedMillis));
+        groups.forEach((name, group) -> problems.compute(name, (same, old) -> group.problem()));
         long now = System.nanoTime();
         sessions.forEach(session -> session.keepAliveIfDue(now));
         callbacks.tick(elapsedMillis);

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.client.routing;
 
+import dev.lockstep.raft.runtime.request.Reachability;
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
@@ -74,6 +75,10 @@ final class GroupCalls implements Router.Listener {
         urgentRoute = new UrgentRoute(client);
         router = new Router(group, client, this);
         outage = new OutageWarning(group, router::diagnosis);
+    }
+
+    Reachability.@Nullable Problem problem() {
+        return timed.isEmpty() ? null : router.problem();
     }
 
     Set<Address> members() {

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.client.routing;
 
+import dev.lockstep.raft.runtime.request.Reachability;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
 import dev.lockstep.raft.model.EventPage;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** Turns the calls of a group's API into requests. */
 record RemoteGroup(
         GroupId id, ClientRuntime client, boolean isDirect, GroupHistory.@Nullable Pin pin)
-        implements GroupClient, DirectCompletion, HistoryPinning {
+        implements GroupClient, DirectCompletion, HistoryPinning, Reachability {
     /** A session's nonce is what keeps other clients out of it. */
     private static final SecureRandom NONCES = new SecureRandom();
 
@@ -111,6 +112,11 @@ record RemoteGroup(
     @Override
     public Optional<UUID> history() {
         return Optional.ofNullable(pin == null ? client.historyId(id.name()) : pin.id());
+    }
+
+    @Override
+    public @Nullable Problem problem() {
+        return client.problem(id.name());
     }
 
     @Override

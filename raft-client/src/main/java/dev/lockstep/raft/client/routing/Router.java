@@ -1,5 +1,6 @@
 package dev.lockstep.raft.client.routing;
 
+import dev.lockstep.raft.runtime.request.Reachability;
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
@@ -113,8 +114,27 @@ final class Router {
                 ? "none of "
                         + candidates()
                         + " has responded. Check that they are client ports, and that both ends or neither use TLS"
-                : String.join(
-                        "; ", problems.values().stream().map(RaftException::getMessage).toList());
+                : problemsOfHosts();
+    }
+
+    private String problemsOfHosts() {
+        return String.join(
+                "; ", problems.values().stream().map(RaftException::getMessage).toList());
+    }
+
+    Reachability.@Nullable Problem problem() {
+        Connection current = target();
+        if (current == null) {
+            return new Reachability.Problem(diagnosis(), false);
+        }
+        if (leads(current)) {
+            return null;
+        }
+        return new Reachability.Problem(
+                diagnosis()
+                        + (isCurrent(current) ? "" : ", which knows no leader")
+                        + (problems.isEmpty() ? "" : "; " + problemsOfHosts()),
+                true);
     }
 
     /** Probes at the next tick, because a request has failed. */

@@ -28,11 +28,13 @@ public final class LatchWaiters {
     private static final long MAX_TIMEOUT_NANOS = Long.MAX_VALUE / 4;
 
     private final Connection connection;
+    private final OutageLog outage;
     private final Map<Key, Round> rounds = new HashMap<>();
 
     private record Key(String name, long round) {}
 
-    public LatchWaiters(Connection connection) {
+    public LatchWaiters(Connection connection, OutageLog outage) {
+        this.outage = outage;
         this.connection = connection;
     }
 
@@ -49,6 +51,7 @@ public final class LatchWaiters {
         private final long timeoutNanos;
         private final CompletableFuture<Boolean> result = new CompletableFuture<>();
         private boolean readOnly;
+        private boolean answered;
 
         Waiter(String name, @Nullable Duration timeout) {
             this.name = name;
@@ -94,6 +97,7 @@ public final class LatchWaiters {
         }
 
         private void observed(State state) {
+            answered = true;
             if (state.count() == 0) {
                 result.complete(true);
             } else if (!result.isDone()) {
@@ -107,9 +111,16 @@ public final class LatchWaiters {
         private void expireAfter(long nanos) {
             if (nanos < MAX_TIMEOUT_NANOS) {
                 EventLoop.Cancellation timer =
-                        connection.loop().at(startNanos + nanos, () -> result.complete(false));
+                        connection.loop().at(startNanos + nanos, this::expire);
                 whenDone(timer::cancel);
             }
+        }
+
+        private void expire() {
+            if (!answered && !result.isDone()) {
+                outage.gaveUp("latch " + name, startNanos);
+            }
+            result.complete(false);
         }
 
         private void whenDone(Runnable task) {

@@ -14,7 +14,18 @@ import org.jspecify.annotations.Nullable;
  * Chooses the oldest task whose source is idle and whose kind has a thread left. Not thread-safe.
  */
 final class CallbackQueue {
-    record Task(long order, CallbackSource source, Runnable action) {}
+    /**
+     * A queued callback.
+     *
+     * @param readyNanos when it began to wait for other sources, rather than for its own
+     * @param earlierWaitNanos the wait of the task whose work it continues
+     */
+    record Task(
+            long order,
+            CallbackSource source,
+            Runnable action,
+            long readyNanos,
+            long earlierWaitNanos) {}
 
     private static final class Share {
         final Queue<Task> ready = new ArrayDeque<>();
@@ -28,6 +39,9 @@ final class CallbackQueue {
 
     private long submitted;
 
+    /** The sum of the supervisor's ticks. */
+    private long nowNanos;
+
     CallbackQueue(int threadsPerKind) {
         share(Kind.LISTENER).freeThreads = threadsPerKind;
         share(Kind.FUTURE).freeThreads = threadsPerKind;
@@ -39,8 +53,16 @@ final class CallbackQueue {
         return shares.computeIfAbsent(kind, unused -> new Share());
     }
 
-    void add(CallbackSource source, Runnable action) {
-        Task task = new Task(submitted++, source, action);
+    void tick(long nanos) {
+        nowNanos += nanos;
+    }
+
+    long waitedNanos(Task task) {
+        return nowNanos - task.readyNanos() + task.earlierWaitNanos();
+    }
+
+    void add(CallbackSource source, Runnable action, long earlierWaitNanos) {
+        Task task = new Task(submitted++, source, action, nowNanos, earlierWaitNanos);
         Queue<Task> waiting = later.putIfAbsent(source, new ArrayDeque<>(0));
         (waiting != null ? waiting : share(source.kind).ready).add(task);
     }
@@ -81,7 +103,13 @@ final class CallbackQueue {
         if (next == null) {
             later.remove(source);
         } else {
-            share.ready.add(next);
+            share.ready.add(
+                    new Task(
+                            next.order(),
+                            source,
+                            next.action(),
+                            nowNanos,
+                            next.earlierWaitNanos()));
         }
     }
 

@@ -41,6 +41,7 @@ final class CallbackThreads implements Callbacks {
     private final long hangNanos;
     private final long idleNanos;
     private final CallbackQueue queue;
+    private final DelayLog delays;
     private final Set<RunningCallback> running = new HashSet<>();
 
     /** Each callback after the first has overtaken the earlier ones. */
@@ -58,6 +59,7 @@ final class CallbackThreads implements Callbacks {
     private long tickNanos = TICK_NANOS;
 
     private long sincePassingNanos;
+    private long delayedNanos;
 
     CallbackThreads(String name, OverlapPolicy policy) {
         this(name, policy, THREADS_PER_KIND, HANG_NANOS, IDLE_NANOS);
@@ -70,11 +72,17 @@ final class CallbackThreads implements Callbacks {
         this.hangNanos = hangNanos;
         this.idleNanos = idleNanos;
         queue = new CallbackQueue(threadsPerKind);
+        delays = new DelayLog(policy);
     }
 
     @Override
     public synchronized void execute(CallbackSource source, Runnable task) {
-        queue.add(source, task);
+        // A watch that yields with events left has made them wait through all of its turns.
+        RunningCallback caller = CallbackThread.currentCallback();
+        queue.add(
+                source,
+                task,
+                caller != null && caller.source.equals(source) ? caller.waitedNanos : 0);
         if (exclusive.isEmpty() || (mayBeOvertaken() && overtakes(source))) {
             startNext();
         }
@@ -97,6 +105,16 @@ final class CallbackThreads implements Callbacks {
             startNext();
         }
         return true;
+    }
+
+    @Override
+    public void countHolds(long maxHoldNanos, int change) {
+        delays.countHolds(maxHoldNanos, change);
+    }
+
+    @Override
+    public synchronized long delayedNanos() {
+        return delayedNanos;
     }
 
     @Override
@@ -125,7 +143,9 @@ final class CallbackThreads implements Callbacks {
         if (overtaken != null && !task.source().awaitedWithoutStages) {
             policy.overlaps(overtaken, "may be waiting for a call that it has made");
         }
-        RunningCallback callback = new RunningCallback(task, thread, overtaken);
+        RunningCallback callback =
+                new RunningCallback(task, queue.waitedNanos(task), thread, overtaken);
+        delays.waited(callback.source, callback.waitedNanos);
         running.add(callback);
         exclusive.add(callback);
         thread.current = callback;
@@ -267,7 +287,20 @@ final class CallbackThreads implements Callbacks {
         boolean unused = Thread.interrupted();
         LockSupport.parkNanos(this, sleepNanos);
         log.tick(stillRunning(observed), sleepNanos);
+        if (!observed.isEmpty()) {
+            timeQueue(sleepNanos);
+        }
+        delays.report(Clock.SYSTEM.nanoTime());
         return true;
+    }
+
+    private synchronized void timeQueue(long elapsedNanos) {
+        queue.tick(elapsedNanos);
+        CallbackQueue.Task next = queue.peek();
+        if (next != null && queue.waitedNanos(next) >= DelayLog.MIN_DELAY_NANOS) {
+            delayedNanos += elapsedNanos;
+            delays.waited(next.source(), queue.waitedNanos(next));
+        }
     }
 
     private synchronized List<RunningCallback> stillRunning(List<RunningCallback> observed) {

@@ -10,6 +10,11 @@ public interface Callbacks extends Executor {
     /** The interval at which callbacks are timed. A task that has many to run yields after it. */
     long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+    String DELAY_ADVICE =
+            "Move the work of callbacks to an executor. If they are thread-safe and take over 200 ms,"
+                    + " you can instead set callbackOverlap (Spring:"
+                    + " lockstep.coordination.callback-overlap) to WHEN_SLOW";
+
     /** Uses daemon threads, or a single loop if a simulation supplies the workers. */
     static Callbacks create(String name, @Nullable Workers workers, OverlapPolicy policy) {
         return workers == null
@@ -33,6 +38,14 @@ public interface Callbacks extends Executor {
      * @return false if the wait would keep the task from running
      */
     boolean prepareToWait(CallbackSource source);
+
+    /** Records that permits with a hold time were granted to callbacks, or that they have ended. */
+    default void countHolds(long maxHoldNanos, int change) {}
+
+    /** Returns the total time during which some callback was waiting for others. */
+    default long delayedNanos() {
+        return 0;
+    }
 
     /** Ends idle threads. Later tasks still run. */
     void close();

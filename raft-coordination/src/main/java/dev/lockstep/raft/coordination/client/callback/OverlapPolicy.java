@@ -14,19 +14,21 @@ public final class OverlapPolicy {
 
     private final boolean whenBlocked;
     private final boolean whenSlow;
+    private final boolean isDefault;
 
     /** The methods in which each hung callback was found. */
     private final Map<RunningCallback, List<String>> hung = new HashMap<>();
 
     private boolean warns;
 
-    private OverlapPolicy(boolean whenBlocked, boolean whenSlow, boolean warns) {
+    private OverlapPolicy(boolean whenBlocked, boolean whenSlow, boolean isDefault) {
         this.whenBlocked = whenBlocked;
         this.whenSlow = whenSlow;
-        this.warns = warns;
+        this.isDefault = isDefault;
+        warns = isDefault;
     }
 
-    /** Acts like {@link #whenBlocked}, and warns of the first overlap. */
+    /** Acts like {@link #whenBlocked}, and warns of the first overlap and of long waits. */
     public static OverlapPolicy byDefault() {
         return new OverlapPolicy(true, false, true);
     }
@@ -46,6 +48,10 @@ public final class OverlapPolicy {
     /** Returns the policy for loss notifications, which must reach a holder that still works. */
     public OverlapPolicy forLosses() {
         return whenBlocked ? whenSlow() : this;
+    }
+
+    boolean isDefault() {
+        return isDefault;
     }
 
     /** Returns whether a future that is being waited for may complete beside a slow callback. */

@@ -19,6 +19,7 @@ final class RunningCallback {
     final CallbackSource source;
     final Runnable action;
     final boolean beganWithLock;
+    final long waitedNanos;
 
     /** Identifies this callback together with the stages that overtake it, and so its calls. */
     final Object origin;
@@ -31,11 +32,15 @@ final class RunningCallback {
     private boolean reported;
 
     RunningCallback(
-            CallbackQueue.Task task, CallbackThread thread, @Nullable RunningCallback overtaken) {
+            CallbackQueue.Task task,
+            long waitedNanos,
+            CallbackThread thread,
+            @Nullable RunningCallback overtaken) {
         source = task.source();
         action = task.action();
         beganWithLock = thread.holdsLock();
         origin = overtaken == null ? new Object() : overtaken.origin;
+        this.waitedNanos = waitedNanos;
         this.thread = thread;
     }
 

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.coordination.client.lease;
 
+import dev.lockstep.raft.coordination.state.InspectionFormat;
 import dev.lockstep.raft.coordination.state.lease.PermitRequest;
 import dev.lockstep.raft.spi.Clock;
 import java.util.Objects;
@@ -14,6 +15,10 @@ public final class Acquisition {
     /** 0 if there is no limit. */
     final long maxHoldNanos;
 
+    /** Whether the application receives it in a callback, which may have to wait. */
+    final boolean forCallback;
+
+    final long startNanos;
     private final Clock clock;
     final CompletableFuture<Boolean> granted = new CompletableFuture<>();
     final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -32,7 +37,14 @@ public final class Acquisition {
     /** The lease under which it was revoked before the response with its token arrived. */
     @Nullable KeptLease revokedUnder;
 
-    Acquisition(PermitRequest request, boolean waits, long maxHoldNanos, Clock clock) {
+    Acquisition(
+            PermitRequest request,
+            boolean waits,
+            long maxHoldNanos,
+            boolean forCallback,
+            Clock clock) {
+        this.forCallback = forCallback;
+        startNanos = clock.nanoTime();
         this.maxHoldNanos = maxHoldNanos;
         this.clock = clock;
         this.request = request;
@@ -60,6 +72,10 @@ public final class Acquisition {
             return reason;
         }
         return exceedsHoldTime() ? holdTimeReason() : "its lease ended";
+    }
+
+    String description() {
+        return InspectionFormat.kindOf(request.queue()) + " " + request.name();
     }
 
     String holdTimeReason() {

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.coordination.client.lease;
 
+import dev.lockstep.raft.coordination.client.OutageLog;
+import dev.lockstep.raft.coordination.client.callback.Callbacks;
 import dev.lockstep.raft.coordination.client.Connection;
 import dev.lockstep.raft.coordination.client.EventFeed;
 import dev.lockstep.raft.coordination.client.Retry;
@@ -41,6 +43,7 @@ public final class Acquisitions {
     private final Connection connection;
     private final LeaseKeeper keeper;
     private final Duration ttl;
+    private final OutageLog outage;
 
     /** By sequence number. The loop for loss notifications also reads it. */
     private final Map<Long, Acquisition> active = new ConcurrentSkipListMap<>();
@@ -50,7 +53,8 @@ public final class Acquisitions {
     private @Nullable KeptLease lease;
     private boolean granting;
 
-    public Acquisitions(Connection connection, LeaseKeeper keeper, Duration ttl) {
+    public Acquisitions(Connection connection, LeaseKeeper keeper, Duration ttl, OutageLog outage) {
+        this.outage = outage;
         this.connection = connection;
         this.keeper = keeper;
         this.ttl = ttl;
@@ -59,7 +63,10 @@ public final class Acquisitions {
 
     /** Starts an acquisition. A null timeout waits without limit, and zero does not queue. */
     public Acquisition start(
-            PermitRequest request, @Nullable Duration timeout, @Nullable Duration maxHoldTime) {
+            PermitRequest request,
+            @Nullable Duration timeout,
+            @Nullable Duration maxHoldTime,
+            boolean forCallback) {
         long timeoutNanos =
                 timeout == null ? Long.MAX_VALUE : TimeUnit.NANOSECONDS.convert(timeout);
         Acquisition acquisition =
@@ -67,6 +74,7 @@ public final class Acquisitions {
                         request,
                         timeoutNanos > 0,
                         maxHoldTime == null ? 0 : maxHoldTime.toNanos(),
+                        forCallback,
                         connection.clock());
         connection.dispatch(() -> begin(acquisition, timeoutNanos));
         return acquisition;
@@ -102,17 +110,40 @@ public final class Acquisitions {
 
     /** Takes an acquisition from its holder at the end of its maximum hold time. */
     private void limitHold(Acquisition acquisition) {
+        Callbacks callbacks = connection.callbacks();
+        long delayedNanos = callbacks.delayedNanos();
+        if (acquisition.forCallback) {
+            callbacks.countHolds(acquisition.maxHoldNanos, 1);
+            Connection.always(
+                    acquisition.ended, () -> callbacks.countHolds(acquisition.maxHoldNanos, -1));
+        }
         EventLoop.Cancellation timer =
                 connection
                         .loop()
                         .at(
                                 acquisition.grantedNanos + acquisition.maxHoldNanos,
-                                () -> revoke(acquisition, acquisition.holdTimeReason()));
+                                () -> expire(acquisition, callbacks.delayedNanos() - delayedNanos));
         Connection.always(acquisition.ended, () -> connection.dispatch(timer::cancel));
+    }
+
+    /** Waits that were too short for a warning of their own may have added up. */
+    private void expire(Acquisition acquisition, long delayedNanos) {
+        String advice =
+                acquisition.forCallback && delayedNanos > 0
+                        ? ". Callbacks were waiting for each other during "
+                                + TimeUnit.NANOSECONDS.toMillis(delayedNanos)
+                                + " ms of that time. "
+                                + Callbacks.DELAY_ADVICE
+                        : "";
+        revoke(acquisition, acquisition.holdTimeReason(), advice);
     }
 
     /** Reports a held acquisition as lost, and releases it. Must be called on the loop. */
     public void revoke(Acquisition acquisition, String reason) {
+        revoke(acquisition, reason, "");
+    }
+
+    private void revoke(Acquisition acquisition, String reason, String advice) {
         if (!acquisition.isGranted()) {
             return;
         }
@@ -120,12 +151,13 @@ public final class Acquisitions {
         acquisition.released = true;
         connection.notifyLoss(acquisition.lost);
         LOG.warn(
-                "Releasing {} {} (token {}) in group {} because {}; check the work done under it",
+                "Releasing {} {} (token {}) in group {} because {}; check the work done under it{}",
                 InspectionFormat.kindOf(acquisition.request.queue()),
                 LogText.escape(acquisition.request.name()),
                 acquisition.token,
                 connection.group().id(),
-                LogText.escape(reason));
+                LogText.escape(reason),
+                advice);
         withdraw(acquisition);
     }
 
@@ -148,7 +180,7 @@ public final class Acquisitions {
 
     private void limit(Acquisition acquisition, long timeoutNanos) {
         if (!acquisition.waits) {
-            unlessDecided(acquisition, connection.timeoutNanos(), () -> withdraw(acquisition));
+            unlessDecided(acquisition, connection.timeoutNanos(), () -> timeOut(acquisition));
         } else if (timeoutNanos < MAX_TIMEOUT_NANOS) {
             unlessDecided(
                     acquisition,
@@ -164,9 +196,16 @@ public final class Acquisitions {
                                                                 MIN_RESPONSE_WAIT_NANOS,
                                                                 connection.timeoutNanos())
                                                         - timeoutNanos);
-                        unlessDecided(acquisition, extraNanos, () -> withdraw(acquisition));
+                        unlessDecided(acquisition, extraNanos, () -> timeOut(acquisition));
                     });
         }
+    }
+
+    private void timeOut(Acquisition acquisition) {
+        if (unanswered.contains(acquisition.sequence)) {
+            outage.gaveUp(acquisition.description(), acquisition.startNanos);
+        }
+        withdraw(acquisition);
     }
 
     private void unlessDecided(Acquisition acquisition, long delayNanos, Runnable task) {
@@ -188,11 +227,13 @@ public final class Acquisitions {
             return;
         }
         granting = true;
+        outage.expectResponse(active.values().iterator().next()::description);
         connection.on(
                 keeper.grant(ttl),
                 this::leaseGranted,
                 failure -> {
                     granting = false;
+                    outage.failed(failure);
                     if (Retry.isTransient(failure)) {
                         obtainLease();
                     } else {
@@ -207,6 +248,7 @@ public final class Acquisitions {
             obtainLease();
             return;
         }
+        outage.responded();
         lease = granted;
         EventFeed feed =
                 new EventFeed(
@@ -263,6 +305,7 @@ public final class Acquisitions {
 
     private void send(Acquisition acquisition, KeptLease under) {
         acquisition.lease = under;
+        outage.expectResponse(acquisition::description);
         Payload command =
                 PermitTable.acquire(
                         under.id(),
@@ -278,10 +321,14 @@ public final class Acquisitions {
                                 under.channel
                                         .propose(command, acquisition.granted)
                                         .thenApply(Payload::asLong),
-                        failure -> wanted.getAsBoolean()),
+                        failure -> {
+                            outage.failed(failure);
+                            return wanted.getAsBoolean();
+                        }),
                 response -> onResponse(acquisition, under, response),
                 failure -> {
                     if (wanted.getAsBoolean()) {
+                        outage.failed(failure);
                         fail(acquisition, failure);
                     } else if (under.channel.hasEnded()) {
                         keeper.loseEnded();
@@ -313,6 +360,7 @@ public final class Acquisitions {
     }
 
     private void onResponse(Acquisition acquisition, KeptLease under, long response) {
+        outage.responded();
         if (!under.isValid() || acquisition.granted.isDone()) {
             return;
         }
@@ -394,7 +442,10 @@ public final class Acquisitions {
                         connection,
                         () -> under.channel.propose(command),
                         failure -> under.isValid()),
-                response -> onCommit.run(),
+                response -> {
+                    outage.responded();
+                    onCommit.run();
+                },
                 failure -> {
                     // Only the end of the lease can free the permits now. Closing revokes it.
                     if (!connection.isClosed()) {
