@@ -19,6 +19,8 @@ import dev.lockstep.raft.coordination.DistributedMap;
 import dev.lockstep.raft.coordination.FencedLock;
 import dev.lockstep.raft.coordination.Lease;
 import dev.lockstep.raft.coordination.inspect.LeaseInfo;
+import dev.lockstep.raft.coordination.map.Transaction;
+import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.RaftHost;
@@ -36,6 +38,7 @@ import java.net.ServerSocket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -288,6 +291,36 @@ class CoordinationCommandsTest {
         assertThat(coordination.atomicLong("kept").get()).isEqualTo(7);
         run("resources").prints("coordination/locks/data");
         run("atomic-longs delete kept --yes").prints("deleted 1 atomic long");
+        assertThat(coordination.quotas().get("data").usedBytes()).isZero();
+    }
+
+    @Test
+    void keysAreDeletedByNamePrefixOrEndTime() throws IOException {
+        start("n1");
+        DistributedMap map = coordination.map("shedlock");
+        IntStream.range(0, 1001)
+                .mapToObj(i -> Transaction.of(Write.put("file/" + i, Instant.EPOCH.toString())))
+                .map(map::commitAsync)
+                .toList()
+                .forEach(CompletableFuture::join);
+        long former = map.put("held", Instant.EPOCH.toString());
+        long current = map.put("held", Instant.MAX.toString());
+        map.put("file/text", "not a time");
+        map.put(HOSTILE, "");
+
+        run("map delete shedlock --yes").fails(2, "KEY or --prefix");
+        run("map delete shedlock held --prefix h --yes").fails(2, "KEY or --prefix");
+        run("map delete shedlock --ended --revision 1 --yes").fails(2, "needs a KEY");
+        answering("no\n", "map delete shedlock --ended").fails(3, "not confirmed");
+        run("map delete shedlock --ended --yes").prints("deleted 1001 keys");
+        run("map delete shedlock held --ended --yes").prints("deleted 0 keys");
+        run("map delete shedlock held --yes --revision " + former).fails(3, "has changed");
+        run("map delete shedlock --prefix file/ --yes").prints("deleted 1 key");
+        assertThat(map.list("").texts()).containsOnlyKeys("held", HOSTILE);
+
+        run("map delete shedlock held --yes --revision " + current).prints("deleted 1 key");
+        run("map delete shedlock held --yes").prints("deleted 0 keys");
+        run("map delete shedlock --yes", HOSTILE).prints("deleted 1 key");
         assertThat(coordination.quotas().get("data").usedBytes()).isZero();
     }
 

@@ -3,7 +3,7 @@ package dev.lockstep.raft.admin.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of deleting latches or atomic longs.
+ * The result of deleting keys, latches or atomic longs.
  *
  * @param group the group's name
  * @param deleted how many were deleted

@@ -9,6 +9,7 @@ import com.google.gson.Strictness;
 import dev.lockstep.raft.admin.api.AtomicLongPageRequest;
 import dev.lockstep.raft.admin.api.BackupRequest;
 import dev.lockstep.raft.admin.api.ClusterInfo;
+import dev.lockstep.raft.admin.api.DeleteKeysRequest;
 import dev.lockstep.raft.admin.api.DeleteRequest;
 import dev.lockstep.raft.admin.api.Diagnosis;
 import dev.lockstep.raft.admin.api.KeyPageRequest;
@@ -101,6 +102,7 @@ public final class AdminApi implements AutoCloseable {
                     "/v1/atomic-longs/delete",
                     "/v1/map/get",
                     "/v1/map/list",
+                    "/v1/map/delete",
                     "/v1/map/watch");
 
     private static final int MAX_FAILURES = 50;
@@ -257,6 +259,8 @@ public final class AdminApi implements AutoCloseable {
                             case "/v1/map/get" -> coordination.key(parse(json, KeyRequest.class));
                             case "/v1/map/list" ->
                                     coordination.keys(parse(json, KeyPageRequest.class));
+                            case "/v1/map/delete" ->
+                                    coordination.deleteKeys(parse(json, DeleteKeysRequest.class));
                             case "/v1/map/watch" ->
                                     coordination.watch(parse(json, WatchRequest.class));
                             default ->

@@ -2,6 +2,7 @@ package dev.lockstep.raft.admin.v1;
 
 import dev.lockstep.raft.admin.api.AtomicLongPageRequest;
 import dev.lockstep.raft.admin.api.CoordinationGroups;
+import dev.lockstep.raft.admin.api.DeleteKeysRequest;
 import dev.lockstep.raft.admin.api.DeleteRequest;
 import dev.lockstep.raft.admin.api.KeyPageRequest;
 import dev.lockstep.raft.admin.api.KeyRequest;
@@ -22,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the coordination group that a request names, and passes the request on.
  *
- * <p>raft-coordination is optional. Only {@link GroupInspection} and {@link MapReader} use it, and
- * they are loaded once a group is known to run its state machine.
+ * <p>raft-coordination is optional. Only {@link GroupInspection}, {@link MapReader} and {@link
+ * KeyDeletion} use it, and they are loaded once a group is known to run its state machine.
  */
 final class CoordinationApi implements AutoCloseable {
     private static final String MACHINE =
@@ -34,8 +35,8 @@ final class CoordinationApi implements AutoCloseable {
     private final GroupOperations operations;
     private final Executor executor;
 
-    /** Reads of maps block. The limit on running requests bounds these threads. */
-    private final ExecutorService readers =
+    /** Calls on maps block. The limit on running requests bounds these threads. */
+    private final ExecutorService mapCalls =
             Executors.newCachedThreadPool(new DefaultThreadFactory("lockstep-admin-maps", true));
 
     CoordinationApi(RaftHost host, GroupOperations operations, Executor executor) {
@@ -101,6 +102,11 @@ final class CoordinationApi implements AutoCloseable {
         return read(request.group(), request.map(), map -> map.list(request));
     }
 
+    CompletableFuture<?> deleteKeys(DeleteKeysRequest request) {
+        return group(request.group())
+                .thenApplyAsync(group -> KeyDeletion.serve(group, request), mapCalls);
+    }
+
     CompletableFuture<?> watch(WatchRequest request) {
         return read(request.group(), request.map(), map -> map.watch(request));
     }
@@ -111,7 +117,7 @@ final class CoordinationApi implements AutoCloseable {
 
     private CompletableFuture<?> read(
             @Nullable String requested, String map, Function<MapReader, Object> call) {
-        return group(requested).thenApplyAsync(group -> MapReader.read(group, map, call), readers);
+        return group(requested).thenApplyAsync(group -> MapReader.read(group, map, call), mapCalls);
     }
 
     private CompletableFuture<RaftGroup> group(@Nullable String requested) {
@@ -151,6 +157,6 @@ final class CoordinationApi implements AutoCloseable {
 
     @Override
     public void close() {
-        readers.shutdownNow();
+        mapCalls.shutdownNow();
     }
 }

@@ -7,6 +7,7 @@ import dev.lockstep.raft.cli.console.Exit;
 import dev.lockstep.raft.cli.console.Output;
 import dev.lockstep.raft.cli.remote.Connection;
 import java.io.IOException;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -48,16 +49,22 @@ final class Deletion {
                             + ". "
                             + kind.consequence());
         }
+        deletePages(
+                kind, group, after -> new DeleteRequest(group.name, name, prefix, after), output);
+    }
+
+    /** Sends the request for each position in turn, and prints the total. */
+    static void deletePages(
+            Kind kind,
+            CoordinationGroup group,
+            Function<@Nullable String, Object> request,
+            Output output) {
         long deleted = 0;
         String next = null;
         do {
             DeleteResult page;
             try {
-                page =
-                        group.change(
-                                kind.path(),
-                                new DeleteRequest(group.name, name, prefix, next),
-                                DeleteResult.class);
+                page = group.change(kind.path(), request.apply(next), DeleteResult.class);
             } catch (CommandException e) {
                 if (deleted > 0) {
                     output.warn(

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.cli.coordination;
 
+import dev.lockstep.raft.admin.api.DeleteKeysRequest;
 import dev.lockstep.raft.admin.api.KeyPage;
 import dev.lockstep.raft.admin.api.KeyPageRequest;
 import dev.lockstep.raft.admin.api.KeyRequest;
@@ -11,6 +12,8 @@ import dev.lockstep.raft.cli.console.CommandException;
 import dev.lockstep.raft.cli.console.Exit;
 import dev.lockstep.raft.cli.console.Output;
 import dev.lockstep.raft.cli.remote.Connection;
+import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -24,13 +27,15 @@ import picocli.CommandLine.Parameters;
 /** The {@code map} commands. */
 @Command(
         name = "map",
-        description = "Gets, lists and watches the keys of maps.",
+        description = "Gets, lists, watches and deletes the keys of maps.",
         synopsisSubcommandLabel = "COMMAND")
 public final class MapCommand {
     private static final String PREFIX = "The start of the keys. Default: all keys.";
     private static final String KEYS_ONLY = "Leave out the values.";
     private static final int MAX_LISTED_CHARS = 80;
     private static final int MAX_WAIT_MILLIS = 5_000;
+    private static final Deletion.Kind KEYS =
+            new Deletion.Kind("/v1/map/delete", "key", "keys", "This cannot be undone.");
 
     private final Connection connection;
     private final Output output;
@@ -117,6 +122,59 @@ public final class MapCommand {
                         .<List<?>>map(each -> List.of(each.name(), each.keys()))
                         .toList());
         output.json(new MapPage(group.name, maps.rows(), maps.next()));
+    }
+
+    @Command(description = "Deletes a key, the keys with a prefix, or ShedLock's ended locks.")
+    void delete(
+            @Parameters(index = "0", paramLabel = "MAP", description = "The map.") String map,
+            @Parameters(index = "1", arity = "0..1", paramLabel = "KEY", description = "The key.")
+                    @Nullable String key,
+            @Option(
+                            names = "--revision",
+                            paramLabel = "REVISION",
+                            description = "Refuse if the KEY has another revision.")
+                    @Nullable Long revision,
+            @Option(
+                            names = "--prefix",
+                            paramLabel = "PREFIX",
+                            description = "Delete all keys that start with this.")
+                    @Nullable String prefix,
+            @Option(
+                            names = "--ended",
+                            description = "Delete only keys whose value is a time in the past.")
+                    boolean ended,
+            @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes,
+            @Mixin CoordinationGroup.Selection selection)
+            throws IOException {
+        String start = ended && key == null && prefix == null ? "" : prefix;
+        if ((key == null) == (start == null)) {
+            throw new CommandException(
+                    Exit.USAGE, "give either a KEY or --prefix, or --ended alone");
+        }
+        if (revision != null && key == null) {
+            throw new CommandException(Exit.USAGE, "--revision needs a KEY");
+        }
+        CoordinationGroup group = selection.open(connection);
+        if (!yes) {
+            String all = "".equals(start) ? "every key" : "every key with prefix '" + start + "'";
+            output.confirm(
+                    "This deletes %s of map '%s' in group %s%s. %s"
+                            .formatted(
+                                    key != null ? "the key '" + key + "'" : all,
+                                    map,
+                                    group.name,
+                                    ended ? ", if its value is a time in the past" : "",
+                                    KEYS.consequence()));
+        }
+        String expected = revision == null ? null : revision.toString();
+        String endedBefore = ended ? Instant.now().toString() : null;
+        Deletion.deletePages(
+                KEYS,
+                group,
+                after ->
+                        new DeleteKeysRequest(
+                                group.name, map, key, expected, start, after, endedBefore),
+                output);
     }
 
     @Command(description = "Prints every change to the keys of a map, until it is interrupted.")
