@@ -6,6 +6,8 @@ import dev.lockstep.raft.coordination.map.Compare;
 import dev.lockstep.raft.coordination.map.KeyValue;
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
+import dev.lockstep.raft.model.NotDone;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -23,39 +25,101 @@ import net.javacrumbs.shedlock.support.LockException;
  * outlast {@code lockAtMostFor} after a leader change. Times come from the applications' clocks,
  * which ShedLock assumes to be synchronized.
  *
+ * <p>Each entry has a TTL that outlasts its lock, and only serves to free the space. If the quota
+ * refuses a lock, the provider deletes the oldest ended entries and tries again.
+ *
  * <p>A call that fails, as during an outage, throws {@link LockException} with the original cause.
  */
 public final class LockstepLockProvider implements ExtensibleLockProvider {
+    /** The revision of a key that does not exist. */
+    private static final long ABSENT = 0;
+
+    /** Ten times the clock offset of which a host warns. */
+    private static final Duration CLOCK_MARGIN = Duration.ofSeconds(10);
+
+    /** The limit of {@link Write.Put#withTtl}. */
+    private static final Duration MAX_TTL = Duration.ofDays(3650);
+
     private final DistributedMap locks;
+    private final EndedLockSweeper sweeper;
 
     /** Creates a provider. The caller continues to own {@code coordination}. */
     public LockstepLockProvider(Coordination coordination) {
         locks = coordination.map("shedlock");
+        sweeper = new EndedLockSweeper(locks);
     }
 
     @Override
     public Optional<SimpleLock> lock(LockConfiguration config) {
-        KeyValue current = call(config, () -> locks.get(config.getName())).orElse(null);
-        if (current == null) {
-            return acquireIf(Compare.absent(config.getName()), config);
-        }
-        return isAhead(Instant.parse(current.text()))
-                ? Optional.empty()
-                : acquireIf(Compare.revision(current.key(), current.modRevision()), config);
+        return call(config, () -> acquireFreeingSpace(config));
     }
 
-    private Optional<SimpleLock> acquireIf(Compare unchanged, LockConfiguration config) {
+    private Optional<SimpleLock> acquireFreeingSpace(LockConfiguration config) {
+        while (true) {
+            long sweeps = sweeper.sweeps();
+            try {
+                return acquire(config);
+            } catch (NotDone e) {
+                if (!isOverQuota(e)
+                        || !sweeper.sweep(config.getName(), sweeps)
+                        || !isAhead(config.getLockAtMostUntil())) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private Optional<SimpleLock> acquire(LockConfiguration config) {
+        KeyValue current = locks.get(config.getName()).orElse(null);
+        if (current == null) {
+            return acquireIf(ABSENT, config);
+        }
+        if (isAhead(Instant.parse(current.text()))) {
+            return Optional.empty();
+        }
+        // The ended entry may have been deleted since the read, which must not skip the job.
+        return acquireIf(current.modRevision(), config).or(() -> acquireIf(ABSENT, config));
+    }
+
+    private Optional<SimpleLock> acquireIf(long revision, LockConfiguration config) {
         Instant until = config.getLockAtMostUntil();
-        Transaction.Result result =
-                commitIf(unchanged, Write.put(config.getName(), until.toString()), config);
+        Transaction.Result result = putIf(revision, config.getName(), until);
         // An election can delay the commit until the lock has already ended.
         return result.succeeded() && isAhead(until)
                 ? Optional.of(new HeldLock(config, result.revision()))
                 : Optional.empty();
     }
 
-    private Transaction.Result commitIf(Compare condition, Write write, LockConfiguration config) {
-        return call(config, () -> locks.commit(Transaction.when(condition).then(write)));
+    private Transaction.Result putIf(long revision, String name, Instant until) {
+        Transaction unchanged = Transaction.when(Compare.revision(name, revision));
+        Write.Put put = Write.put(name, until.toString());
+        Duration ttl = ttlFor(until);
+        if (ttl.compareTo(MAX_TTL) <= 0) {
+            try {
+                return locks.commit(unchanged.then(put.withTtl(ttl)));
+            } catch (NotDone e) {
+                // A lock works without a TTL, which a group refuses until it has heard from all
+                // members, and for which an existing entry may find no space.
+                boolean refused =
+                        e.reason() == NotDone.Reason.REFUSED || e.reason() == NotDone.Reason.BEHIND;
+                if (!refused || (revision == ABSENT && isOverQuota(e))) {
+                    throw e;
+                }
+            }
+        }
+        return locks.commit(unchanged.then(put));
+    }
+
+    /** Doubles the time, because log time drifts, and can jump when the whole cluster restarts. */
+    private static Duration ttlFor(Instant until) {
+        Duration left = Duration.between(ClockProvider.now(), until);
+        return left.isNegative() ? CLOCK_MARGIN : left.multipliedBy(2).plus(CLOCK_MARGIN);
+    }
+
+    /** The text is part of a replicated response, so it is the same in every release. */
+    private static boolean isOverQuota(NotDone e) {
+        return e.reason() == NotDone.Reason.REFUSED
+                && String.valueOf(e.getMessage()).contains("group's quota for maps");
     }
 
     private static <T> T call(LockConfiguration config, Supplier<T> operation) {
@@ -77,25 +141,28 @@ public final class LockstepLockProvider implements ExtensibleLockProvider {
 
     private final class HeldLock extends AbstractSimpleLock {
         /** Keeps a holder that overran from changing its successor's lock. */
-        private final Compare stillOwned;
+        private final long revision;
 
         HeldLock(LockConfiguration config, long revision) {
             super(config);
-            stillOwned = Compare.revision(config.getName(), revision);
+            this.revision = revision;
         }
 
         @Override
         protected void doUnlock() {
             String name = lockConfiguration.getName();
             Instant until = lockConfiguration.getLockAtLeastUntil();
-            Write release = isAhead(until) ? Write.put(name, until.toString()) : Write.delete(name);
-            commitIf(stillOwned, release, lockConfiguration);
+            Transaction deletion =
+                    Transaction.when(Compare.revision(name, revision)).then(Write.delete(name));
+            call(
+                    lockConfiguration,
+                    () -> isAhead(until) ? putIf(revision, name, until) : locks.commit(deletion));
         }
 
         @Override
         protected Optional<SimpleLock> doExtend(LockConfiguration extended) {
             return isAhead(lockConfiguration.getLockAtMostUntil())
-                    ? acquireIf(stillOwned, extended)
+                    ? call(extended, () -> acquireIf(revision, extended))
                     : Optional.empty();
         }
     }

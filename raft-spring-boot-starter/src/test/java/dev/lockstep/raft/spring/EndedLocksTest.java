@@ -1,0 +1,222 @@
+package dev.lockstep.raft.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.lockstep.raft.client.Authorizer;
+import dev.lockstep.raft.client.ClientServer;
+import dev.lockstep.raft.client.RaftClient;
+import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.coordination.CoordinationPolicy;
+import dev.lockstep.raft.coordination.DistributedMap;
+import dev.lockstep.raft.coordination.map.Transaction;
+import dev.lockstep.raft.coordination.map.Write;
+import dev.lockstep.raft.coordination.state.CoordinationMachine;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.node.RaftHost;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import net.javacrumbs.shedlock.core.ClockProvider;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The entries of ended ShedLock locks are deleted, and those of held locks are not. */
+@Tag("slow")
+@Timeout(120)
+class EndedLocksTest {
+    private static final Instant NOW = Instant.EPOCH.plus(Duration.ofDays(1));
+    private static final Duration HOUR = Duration.ofHours(1);
+
+    @TempDir Path directory;
+    private ObservedCluster cluster;
+    private RaftHost host;
+    private Coordination member;
+    private DistributedMap map;
+
+    @BeforeEach
+    void start() throws IOException {
+        setClock(NOW);
+        cluster = new ObservedCluster(directory);
+        host = cluster.start("n1", List.of("n1"), builder -> builder.memoryBytes(4 << 20));
+        member = Coordination.open(host);
+        map = member.map("shedlock");
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        ClockProvider.setClock(Clock.systemUTC());
+        member.close();
+        cluster.close();
+    }
+
+    @Test
+    void entriesExpireAfterTheirInstanceHasExited() {
+        Duration brief = Duration.ofMillis(1);
+        try (Coordination instance = Coordination.connect(member.group())) {
+            assertThat(lock(instance, "extended", brief, brief).orElseThrow().extend(HOUR, brief))
+                    .isPresent();
+            lock(instance, "at least", HOUR, HOUR).orElseThrow().unlock();
+            assertThat(lock(instance, "century", Duration.ofDays(36_500), brief)).isPresent();
+            assertThat(lock(instance, "shortened", HOUR, brief).orElseThrow().extend(brief, brief))
+                    .isPresent();
+            lock(instance, "released", HOUR, brief).orElseThrow().unlock();
+            assertThat(lock(instance, "abandoned", brief, brief)).isPresent();
+            assertThat(instance.hasStandingWork()).isFalse();
+        }
+        await().atMost(Duration.ofMinutes(1))
+                .untilAsserted(
+                        () ->
+                                assertThat(map.list("").texts())
+                                        .containsOnlyKeys("extended", "at least", "century"));
+    }
+
+    @Test
+    void locksWorkWhileTheGroupRefusesTtls() {
+        CoordinationMachine machine = new CoordinationMachine();
+        machine.features().watch(() -> Map.of(NodeId.of("older"), 1));
+        try (Coordination mixed =
+                Coordination.connect(host.open("mixed", List.of(NodeId.of("n1")), machine))) {
+            assertThatThrownBy(() -> mixed.map("m").put("k", "v", HOUR))
+                    .hasMessageContaining("feature level");
+            lock(mixed, "job").orElseThrow().unlock();
+            assertThat(lock(mixed, "job")).isEmpty();
+        }
+    }
+
+    @Test
+    void fullQuotaIsSweptWithoutHeldLocksAlthoughTheClockIsAhead() {
+        assertThat(lock(member, "a held lock")).isPresent();
+        map.put("a note", "not a time");
+        fill(map, "file/");
+        setClock(NOW.plus(Duration.ofDays(1)));
+        assertThat(lock(member, "nightly")).isPresent();
+        assertThat(map.list("a ").entries()).hasSize(2);
+    }
+
+    @Test
+    void quotaThatOtherDataFillsSparesLocksAndAdmitsExistingNames() {
+        List<String> names = List.of("first", "second", "third", "fourth");
+        names.forEach(name -> map.put(name, Instant.EPOCH.toString()));
+        fill(member.map("other"), "file/");
+        assertThatThrownBy(() -> lock(member, "nightly")).hasMessageContaining("quota");
+        assertThat(map.list("").texts()).containsOnlyKeys(names);
+        names.forEach(name -> lock(member, name).orElseThrow().unlock());
+    }
+
+    @Test
+    void sweepSparesALockThatIsTakenAfterItsScan() {
+        map.put("a job", Instant.EPOCH.minus(HOUR).toString());
+        fill(map, "file/");
+        try (Coordination racing =
+                afterRead(2, () -> assertThat(lock(member, "a job")).isPresent())) {
+            assertThat(lock(racing, "nightly")).isPresent();
+        }
+        assertThat(lock(member, "a job")).isEmpty();
+    }
+
+    @Test
+    void lockIsTakenIfItsEndedEntryIsDeletedAfterTheRead() {
+        map.put("job", Instant.EPOCH.toString());
+        try (Coordination racing = afterRead(1, () -> map.delete("job"))) {
+            assertThat(lock(racing, "job")).isPresent();
+        }
+    }
+
+    @Test
+    void restrictedClientSweepsItsOwnPrefix() throws IOException {
+        map.put("other", Instant.EPOCH.minus(HOUR).toString());
+        fill(map, "orders/file/");
+        var policy =
+                CoordinationPolicy.builder("orders")
+                        .readKeys("shedlock", "o")
+                        .writeKeys("shedlock", "orders/")
+                        .build();
+        Authorizer authorizer = Authorizer.byPolicy((client, group) -> policy);
+        try (ClientServer server =
+                        ClientServer.builder()
+                                .listen("127.0.0.1:0")
+                                .authorizer(authorizer)
+                                .start(host);
+                RaftClient client =
+                        RaftClient.builder().cluster("test").seeds(server.address()).build();
+                Coordination remote =
+                        Coordination.connect(client.group(Coordination.DEFAULT_GROUP))) {
+            lock(remote, "orders/nightly").orElseThrow().unlock();
+        }
+        assertThat(map.get("other")).isPresent();
+    }
+
+    /** Fills the quota with ended locks as release 0.6 left them. */
+    private static void fill(DistributedMap map, String prefix) {
+        int next = 0;
+        for (int batch = 128; batch > 0; next += batch) {
+            Write[] puts =
+                    IntStream.range(next, next + batch)
+                            .mapToObj(i -> Write.put(prefix + i, Instant.EPOCH.toString()))
+                            .toArray(Write[]::new);
+            try {
+                map.commit(Transaction.of(puts));
+            } catch (NotDone e) {
+                assertThat(e).hasMessageContaining("quota");
+                batch /= 2;
+            }
+        }
+    }
+
+    /**
+     * Returns a client that runs an action before it returns the answer to this thread's nth read.
+     */
+    private Coordination afterRead(int n, Runnable action) {
+        Thread test = Thread.currentThread();
+        AtomicInteger reads = new AtomicInteger();
+        return Coordination.connect(
+                (GroupClient)
+                        Proxy.newProxyInstance(
+                                getClass().getClassLoader(),
+                                new Class<?>[] {GroupClient.class},
+                                (proxy, method, arguments) -> {
+                                    Object result = method.invoke(member.group(), arguments);
+                                    if (method.getName().equals("readStamped")
+                                            && Thread.currentThread().equals(test)
+                                            && reads.incrementAndGet() == n) {
+                                        ((CompletableFuture<?>) result).join();
+                                        action.run();
+                                    }
+                                    return result;
+                                }));
+    }
+
+    private static Optional<SimpleLock> lock(Coordination instance, String name) {
+        return lock(instance, name, HOUR, HOUR);
+    }
+
+    private static Optional<SimpleLock> lock(
+            Coordination instance, String name, Duration atMost, Duration atLeast) {
+        return new LockstepLockProvider(instance)
+                .lock(new LockConfiguration(ClockProvider.now(), name, atMost, atLeast));
+    }
+
+    private static void setClock(Instant now) {
+        ClockProvider.setClock(Clock.fixed(now, ZoneOffset.UTC));
+    }
+}
