@@ -19,6 +19,8 @@
         - Binaries: the released KV server runs on this version's libraries without recompiling.
         - Mixed clusters: rolling upgrades lose no write, snapshots travel both ways, and hosts can be rolled back to
           0.3 and later.
+        - Shards: a move continues after an upgrade and after a rollback, and every key stays on its shard.
+        - Deploys: old and new hosts accept a harmless change of an application's types, and stop a faulty one.
         - Clients: old and new clients and lockstep commands work with old and new hosts.
 
       The comment on each test class says what it checks for its release. Starting JVMs takes most of the gate's time,
@@ -33,8 +35,9 @@
         <lockstep.second-release>4209f61bc6ca237453455b79a8e082df764d04f2</lockstep.second-release>
         <lockstep.third-release>bdf820fb35c6898de11dfbafb7d292e2e34d5271</lockstep.third-release>
         <lockstep.fourth-release>ad471f866dbf026047f01997c595489bdcecf2c2</lockstep.fourth-release>
+        <lockstep.fifth-release>0aaed622460c534b0da6d1f39c14395ddf24a4b2</lockstep.fifth-release>
         <!-- The latest release. The harness also upgrades from it. -->
-        <lockstep.released>0aaed622460c534b0da6d1f39c14395ddf24a4b2</lockstep.released>
+        <lockstep.released>268aebce4e7213c096eeb7f768c297079300e2c0</lockstep.released>
         <!-- Whole clusters of processes, which have deadlines to keep. -->
         <lockstep.forks>2</lockstep.forks>
         <!-- Test dependencies only: japicmp's own libraries need not converge. -->
@@ -140,6 +143,7 @@
                         <lockstep.second-release>${lockstep.second-release}</lockstep.second-release>
                         <lockstep.third-release>${lockstep.third-release}</lockstep.third-release>
                         <lockstep.fourth-release>${lockstep.fourth-release}</lockstep.fourth-release>
+                        <lockstep.fifth-release>${lockstep.fifth-release}</lockstep.fifth-release>
                         <lockstep.released>${lockstep.released}</lockstep.released>
                         <maven.home>${maven.home}</maven.home>
                         <maven.repo.local>${settings.localRepository}</maven.repo.local>

@@ -20,12 +20,13 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Opens the directories of the bank example of release 0.5. The test writes that release's cluster
+ * Opens the directories of the bank example of release 0.5 and later. The test writes their cluster
  * name, placement and JSON itself, so they cannot change together with the example.
  */
 class BankDataIT {
@@ -88,9 +89,10 @@ class BankDataIT {
         }
     }
 
-    @Test
-    void accountsAndUnfinishedPaymentsSurviveACrashAndAnUpgrade() throws Exception {
-        Version released = Release.FIFTH.version();
+    @ParameterizedTest
+    @EnumSource(from = "FIFTH")
+    void accountsAndUnfinishedPaymentsSurviveACrashAndAnUpgrade(Release release) throws Exception {
+        Version released = release.version();
         start(released, "first");
         for (String account : ACCOUNTS) {
             String open = "Open {\"account\":\"%s\",\"cents\":1000}".formatted(account);

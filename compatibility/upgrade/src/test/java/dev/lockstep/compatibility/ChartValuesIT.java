@@ -11,13 +11,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.yaml.snakeyaml.Yaml;
 
 /**
- * Compares the Helm chart's defaults and schema with those of release 0.5. deploy/helm/test/run
+ * Compares the Helm chart's defaults and schema with those of each release. deploy/helm/test/run
  * also upgrades that release's chart with Helm.
  */
 class ChartValuesIT {
@@ -29,19 +29,20 @@ class ChartValuesIT {
     private static final Set<String> UNRESTRICTING =
             Set.of("$schema", "definitions", "description", "title", "properties");
 
-    @Test
-    void everyValueKeepsItsDefault() throws Exception {
-        Map<String, Object> released = defaults(Release.FIFTH.source());
+    @ParameterizedTest
+    @EnumSource(from = "FIFTH")
+    void everyValueKeepsItsDefault(Release release) throws Exception {
+        Map<String, Object> released = defaults(release.source());
         assertThat(released)
                 .containsEntry("/tls/certManager/duration", "2160h")
                 .containsEntry("/config", Map.of());
         assertThat(defaults(CURRENT)).containsAllEntriesOf(released);
     }
 
-    @Test
-    void schemaAcceptsEveryValueThatItAccepted() throws Exception {
-        assertThat(restrictions(text(Release.FIFTH.source(), SCHEMA), text(CURRENT, SCHEMA)))
-                .isEmpty();
+    @ParameterizedTest
+    @EnumSource(from = "FIFTH")
+    void schemaAcceptsEveryValueThatItAccepted(Release release) throws Exception {
+        assertThat(restrictions(text(release.source(), SCHEMA), text(CURRENT, SCHEMA))).isEmpty();
     }
 
     @ParameterizedTest
@@ -61,7 +62,7 @@ class ChartValuesIT {
                     "resources": {              | "resources": {"properties": {"limits": {}}, | /resources/limits was unrestricted
                     """)
     void narrowerSchemaIsDetected(String from, String to, String finding) throws Exception {
-        String released = text(Release.FIFTH.source(), SCHEMA);
+        String released = text(Release.latest().source(), SCHEMA);
         assertThat(restrictions(released, released.replace(from, to))).contains(finding);
     }
 

@@ -45,8 +45,8 @@ class ExportedApiIT {
     @Test
     void everyPublishedModuleIsGated() throws Exception {
         assertThat(published(Path.of("../..")))
-                .containsAll(published(Release.FIFTH.source()))
-                .contains("raft-core", "raft-rocksdb", "raft-spring-boot-starter")
+                .containsAll(published(Release.latest().source()))
+                .contains("raft-core", "raft-rocksdb", "raft-shards", "raft-spring-boot-starter")
                 .allSatisfy(
                         name -> {
                             assertThat(name).as("build-release builds raft-*").startsWith("raft-");

@@ -15,12 +15,17 @@ enum Release {
     SECOND("lockstep.second-release"),
     THIRD("lockstep.third-release"),
     FOURTH("lockstep.fourth-release"),
-    FIFTH("lockstep.released");
+    FIFTH("lockstep.fifth-release"),
+    SIXTH("lockstep.released");
 
     private final String property;
 
     Release(String property) {
         this.property = property;
+    }
+
+    static Release latest() {
+        return values()[values().length - 1];
     }
 
     /**
