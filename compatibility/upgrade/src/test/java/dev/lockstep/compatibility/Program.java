@@ -50,9 +50,13 @@ final class Program implements AutoCloseable {
     }
 
     /** Sends a line and waits for the reply. */
-    String ask(String request) throws IOException, InterruptedException {
-        process.getOutputStream().write((request + "\n").getBytes(UTF_8));
-        process.getOutputStream().flush();
+    String ask(String request) throws InterruptedException {
+        try {
+            process.getOutputStream().write((request + "\n").getBytes(UTF_8));
+            process.getOutputStream().flush();
+        } catch (IOException e) {
+            throw new AssertionError("the program exited:\n" + output(), e);
+        }
         return awaitReply();
     }
 

@@ -1,0 +1,107 @@
+package dev.lockstep.compatibility;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.lockstep.raft.config.HostConfig;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.RaftException;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.StateMachine;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Opens groups with any release of {@link Profiles} or {@link Orders}, so that a deploy needs no
+ * new JVM. It may use only the API of release 0.6.
+ */
+final class DeployHost {
+    private final RaftHost host;
+    private final Path stores;
+    private final Map<String, StateMachine> machines = new HashMap<>();
+
+    private DeployHost(RaftHost host, Path stores) {
+        this.host = host;
+        this.stores = stores;
+    }
+
+    /** Takes a configuration file, and answers requests on standard input. */
+    public static void main(String[] arguments) throws IOException {
+        HostConfig config = HostConfig.loader().file(Path.of(arguments[0])).load();
+        try (RaftHost host = config.hostBuilder().start()) {
+            var application = new DeployHost(host, StoreFiles.beside(config.directory()).root());
+            System.out.println(Program.REPLY + RaftHost.libraryVersion());
+            var requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+            for (String line = requests.readLine(); line != null; line = requests.readLine()) {
+                System.out.println(Program.REPLY + application.answer(line.split(" ", -1)));
+            }
+        }
+    }
+
+    private String answer(String[] words) {
+        RaftGroup group = host.group(words[1]);
+        return switch (words[0]) {
+            case "deploy" -> deploy(words[1], words[2], words[3], words[4]);
+            case "standing" -> standing(group);
+            case "propose" ->
+                    group.typed(Profiles.CODECS).openSession().join().propose(words[2]).join();
+            case "read" ->
+                    group.typed(Profiles.CODECS)
+                            .read(words[2])
+                            .exceptionally(e -> CoordinationHost.describe(RaftException.in(e)))
+                            .join();
+            default -> throw new IllegalArgumentException("unknown request " + words[0]);
+        };
+    }
+
+    private String deploy(String name, String voters, String application, String variant) {
+        RaftGroup running = host.group(name);
+        if (running != null) {
+            running.close();
+            running.stopped().join();
+        }
+        if (machines.get(name) instanceof Orders store) {
+            store.close();
+        }
+        StateMachine machine =
+                switch (application) {
+                    case "original" -> new Profiles.Original(Profiles.Bug.valueOf(variant));
+                    case "changed" -> new Profiles.Changed(Profiles.Bug.valueOf(variant));
+                    case "orders" ->
+                            new Orders(stores.resolve(name), Orders.Types.valueOf(variant));
+                    default -> throw new IllegalArgumentException("unknown " + application);
+                };
+        machines.put(name, machine);
+        var unused =
+                host.open(name, Stream.of(voters.split(",")).map(NodeId::new).toList(), machine);
+        return "opened";
+    }
+
+    /** A replica that could not be compared is ready too, but has a finding. */
+    private String standing(RaftGroup group) {
+        Fault fault = group.status().fault();
+        if (fault != null) {
+            return fault.code() + ": " + fault.message().replace('\n', ' ');
+        }
+        String name = group.id().name();
+        for (String reason : host.health().notReady()) {
+            if (reason.contains(name)) {
+                return reason.contains("differs") ? "held" : "not ready: " + reason;
+            }
+        }
+        if (!group.hasBeenReady()) {
+            return "opening";
+        }
+        return host.findings().stream()
+                .filter(each -> each.check().equals("comparison") && each.message().contains(name))
+                .map(each -> each.message())
+                .findAny()
+                .orElse("accepted");
+    }
+}
