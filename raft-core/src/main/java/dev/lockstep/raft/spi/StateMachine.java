@@ -145,8 +145,8 @@ public interface StateMachine {
     /**
      * Returns the version of the way in which {@link #stateHash} is computed, or an empty value
      * (the default), which counts as 0. Only replicas with the same version are compared. Raise it
-     * in a release that gives the same state another hash, for example by covering a new field.
-     * The version must be constant.
+     * in a release that gives the same state another hash, for example by covering a new field. The
+     * version must be constant.
      *
      * <p><b>Never raise it because a command's effect or a stored encoding changes.</b> Replicas
      * would differ unnoticed. Let a command enable such a change, as "Changing an effect or an
