@@ -22,22 +22,36 @@ interface Application {
 
     Application JSON =
             (release, store) ->
-                    release == Release.FIRST
-                            ? new InHeap<>(
-                                    release, First.State.class, new First.State(new TreeMap<>()))
-                            : new InHeap<>(
-                                    release,
-                                    Later.State.class,
-                                    new Later.State(new TreeMap<>(), Optional.empty()));
+                    switch (release) {
+                        case FIRST ->
+                                new InHeap<>(
+                                        release,
+                                        First.State.class,
+                                        new First.State(new TreeMap<>()));
+                        case HARMLESS, FAULTY ->
+                                new InHeap<>(
+                                        release,
+                                        Later.State.class,
+                                        new Later.State(new TreeMap<>(), Optional.empty()));
+                        case SWITCHABLE, RAISED_HASH -> new Fees.InHeap(release);
+                        case PAUSED_HASH ->
+                                throw new IllegalArgumentException("only a store has rows");
+                    };
     Application ROCKSDB =
             (release, store) ->
-                    release == Release.FIRST
-                            ? new InStore<>(release, store, First.Row.class, First.Row::new)
-                            : new InStore<>(
-                                    release,
-                                    store,
-                                    Later.Row.class,
-                                    count -> new Later.Row(count, Optional.empty()));
+                    switch (release) {
+                        case FIRST ->
+                                new InStore<>(release, store, First.Row.class, First.Row::new);
+                        case HARMLESS, FAULTY ->
+                                new InStore<>(
+                                        release,
+                                        store,
+                                        Later.Row.class,
+                                        count -> new Later.Row(count, Optional.empty()));
+                        case SWITCHABLE, RAISED_HASH ->
+                                new Fees.InStore(release, store, Fees.InStore.ROWS);
+                        case PAUSED_HASH -> new Fees.Unhashed(store);
+                    };
 
     /** Creates a replica's state machine, which may keep files in the given directory. */
     StateMachine create(Release release, Path store);
@@ -61,6 +75,10 @@ interface Application {
         record State(Map<String, Long> byKey) implements AnyState {}
 
         record Row(long count) implements AnyRow {}
+
+        enum Version {
+            V1
+        }
     }
 
     /** The stored types of the later releases. */
@@ -91,6 +109,10 @@ interface Application {
     }
 
     final class InStore<R extends AnyRow> extends RocksStateMachine<Write, ReadAll, Counts> {
+        /** Makes these releases refuse a store in which {@link Fees} has enabled version 2. */
+        static final Table<String, First.Version> VERSION =
+                Table.of("version", Table.STRING, JsonCodecs.of(First.Version.class));
+
         private final Release release;
         private final Table<String, R> counts;
         private final LongFunction<R> newRow;

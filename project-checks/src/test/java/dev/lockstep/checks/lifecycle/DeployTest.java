@@ -45,7 +45,7 @@ class DeployTest {
     }
 
     /** Unlike {@link Site#checkFindings}, this does not wait for a false alarm to end. */
-    private static void checkAllWereComparedAndAgree(Site site) {
+    static void checkAllWereComparedAndAgree(Site site) {
         for (String node : site.running()) {
             assertThat(site.host(node).findings())
                     .filteredOn(each -> List.of("faults", "comparison").contains(each.check()))

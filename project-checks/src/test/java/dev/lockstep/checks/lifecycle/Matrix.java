@@ -38,7 +38,7 @@ import org.junit.jupiter.api.DynamicTest;
  * <p>{@link LifecycleTest}, {@link DeployTest} and {@link ShardsLifecycleTest} run on simulated
  * hosts under load. {@link RecoveryTest} and {@link ShardsRecoveryTest} use real hosts and the
  * {@code lockstep} command. {@link FullDiskTest} fills a tmpfs under real hosts, in three of the
- * set-ups.
+ * set-ups. {@link VersionSwitchTest} changes an effect and an encoding.
  *
  * <p>To add a scenario, write a method over a {@link Site}, and pass it to {@link #simulated} or
  * {@link #real}. The matrix checks the voters, data, readiness and findings afterwards. {@link
@@ -76,18 +76,27 @@ final class Matrix {
 
     /** Runs in virtual time. A plain build runs only the given set-up, and CI all of its kind. */
     static List<DynamicTest> simulated(SetUp sample, Scenario scenario) {
-        return simulated(sample, SimulatedMachines::new, scenario);
+        return simulated(ofKind(sample), SimulatedMachines::new, scenario);
     }
 
     /** Runs like {@link #simulated}, but lets the replicas compute different results. */
     static List<DynamicTest> simulatedWithDifferences(SetUp sample, Scenario scenario) {
-        return simulated(sample, SimulatedMachines::withUncheckedStateMachines, scenario);
+        return simulatedWithDifferences(ofKind(sample), scenario);
+    }
+
+    /** Runs a scenario that fits only some set-ups. */
+    static List<DynamicTest> simulatedWithDifferences(List<SetUp> setUps, Scenario scenario) {
+        return simulated(setUps, SimulatedMachines::withUncheckedStateMachines, scenario);
+    }
+
+    private static List<SetUp> ofKind(SetUp sample) {
+        return ALL ? setUps(sample.isSharded()) : List.of(sample);
     }
 
     private static List<DynamicTest> simulated(
-            SetUp sample, LongFunction<Machines> bySeed, Scenario scenario) {
+            List<SetUp> setUps, LongFunction<Machines> bySeed, Scenario scenario) {
         List<Cell> cells = new ArrayList<>();
-        for (SetUp setUp : ALL ? setUps(sample.isSharded()) : List.of(sample)) {
+        for (SetUp setUp : selected(setUps)) {
             for (int seed = 1; seed <= SEEDS; seed++) {
                 cells.add(simulatedCell(setUp, seed, bySeed, scenario));
             }
@@ -97,24 +106,29 @@ final class Matrix {
 
     /** Runs on real directories and sockets. Tag such a scenario {@code slow}. */
     static List<DynamicTest> real(RealScenario scenario) {
-        return real(false, scenario);
+        return real(setUps(false), scenario);
     }
 
     /** Runs like {@link #real}, in the set-ups with shards. */
     static List<DynamicTest> realShards(RealScenario scenario) {
-        return real(true, scenario);
+        return real(setUps(true), scenario);
     }
 
-    private static List<DynamicTest> real(boolean sharded, RealScenario scenario) {
-        return start(setUps(sharded).stream().map(setUp -> realCell(setUp, scenario)).toList());
+    /** Runs like {@link #real}, in the given set-ups. */
+    static List<DynamicTest> real(List<SetUp> setUps, RealScenario scenario) {
+        return start(selected(setUps).stream().map(setUp -> realCell(setUp, scenario)).toList());
     }
 
     private static List<SetUp> setUps(boolean sharded) {
+        return Stream.of(SetUp.values()).filter(setUp -> setUp.isSharded() == sharded).toList();
+    }
+
+    private static List<SetUp> selected(List<SetUp> setUps) {
         String only = System.getProperty("lockstep.lifecycle.only", "");
         List<SetUp> selected =
                 Stream.of(SetUp.values()).filter(setUp -> setUp.name().startsWith(only)).toList();
         assertThat(selected).as("set-ups that start with '%s'", only).isNotEmpty();
-        return selected.stream().filter(setUp -> setUp.isSharded() == sharded).toList();
+        return selected.stream().filter(setUps::contains).toList();
     }
 
     private static Cell simulatedCell(

@@ -28,6 +28,9 @@ final class Node {
     /** The release that runs from the next start. */
     Release release = Release.FIRST;
 
+    /** The option {@code compare-state-on-open} from the next start. */
+    boolean comparesOnOpen = true;
+
     private final String name;
     private final Machines machines;
     private final SetUp setUp;
@@ -93,7 +96,12 @@ final class Node {
 
     void start(Collection<String> peers, Collection<String> witnesses, RaftOptions options)
             throws IOException {
-        host = machines.start(name, peers, witnesses, options);
+        host =
+                machines.start(
+                        name,
+                        peers,
+                        witnesses,
+                        options.with().compareStateOnOpen(comparesOnOpen).build());
         openers.keySet().forEach(this::open);
         if (setUp.isSharded()) {
             Shards.Builder set = Shards.builder(Placement.SET, Placement.SHARDS);

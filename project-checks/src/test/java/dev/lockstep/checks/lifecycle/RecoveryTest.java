@@ -55,6 +55,12 @@ class RecoveryTest {
                 restore(machines, node, "--keep-voters", sets).exits(0);
             }
         }
+        startRestored(site, machines, all);
+    }
+
+    /** Starts the hosts on restored directories, and adds the witness again. */
+    static void startRestored(Site site, RealMachines machines, List<String> all)
+            throws IOException {
         for (String node : all) {
             site.start(node);
         }

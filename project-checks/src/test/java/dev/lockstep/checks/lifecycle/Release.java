@@ -8,7 +8,16 @@ enum Release {
     HARMLESS(1),
 
     /** Adds the same field, and counts each write twice. */
-    FAULTY(2);
+    FAULTY(2),
+
+    /** Behaves like the first release until a command enables {@link Fees}. */
+    SWITCHABLE(1),
+
+    /** Charges fees without that command, and hides the difference with a new hash version. */
+    RAISED_HASH(1),
+
+    /** Like {@link #SWITCHABLE}, but pads the old rows that it writes, and has no hash. */
+    PAUSED_HASH(1);
 
     /** What a write adds to the count of its key. */
     final long step;

@@ -33,6 +33,11 @@ class ShardsLifecycleTest {
     }
 
     @TestFactory
+    List<DynamicTest> commandSwitchesAllReplicasAndEndsRollback() {
+        return simulatedWithDifferences(SetUp.SHARDS_JSON, VersionSwitchTest::recipe);
+    }
+
+    @TestFactory
     List<DynamicTest> hostThatLostItsDiskIsReadmittedByTheSameList() {
         return simulated(SetUp.SHARDS_JSON, ShardsLifecycleTest::lostDisk);
     }
