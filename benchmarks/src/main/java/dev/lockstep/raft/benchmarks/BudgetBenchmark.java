@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -125,7 +124,7 @@ public final class BudgetBenchmark {
         } finally {
             ChildJvm.stopAll(List.copyOf(workers.values()));
             for (String version : versions) {
-                delete(directory.resolve(version).resolve("data"));
+                DiskUsage.delete(directory.resolve(version).resolve("data"));
             }
         }
     }
@@ -220,15 +219,5 @@ public final class BudgetBenchmark {
         double median = (sorted.get(last / 2) + sorted.get(sorted.size() / 2)) / 2;
         String pattern = last == 0 ? format : format + " (" + format + "-" + format + ")";
         return String.format(Locale.ROOT, pattern, median, sorted.get(0), sorted.get(last));
-    }
-
-    private static void delete(Path directory) throws IOException {
-        if (Files.exists(directory)) {
-            try (Stream<Path> files = Files.walk(directory)) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(file);
-                }
-            }
-        }
     }
 }

@@ -7,11 +7,13 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Tracks how far a directory grows. A file with several hard links counts once. */
-final class DiskUsage {
+public final class DiskUsage {
     private final Path directory;
     private final long initialBytes;
     private long peakBytes;
@@ -34,8 +36,19 @@ final class DiskUsage {
         return files(directory).values().stream().mapToLong(Long::longValue).sum();
     }
 
+    /** Deletes a directory with its contents, if it exists. */
+    public static void delete(Path directory) throws IOException {
+        if (Files.exists(directory)) {
+            try (Stream<Path> files = Files.walk(directory)) {
+                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.delete(file);
+                }
+            }
+        }
+    }
+
     /** Returns one path of each file, with its size. The directory may change meanwhile. */
-    static Map<Path, Long> files(Path directory) throws IOException {
+    public static Map<Path, Long> files(Path directory) throws IOException {
         Map<Object, Path> seen = new HashMap<>();
         Map<Path, Long> sizes = new HashMap<>();
         Files.walkFileTree(

@@ -5,10 +5,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** The resident memory of this process, on Linux. */
-final class ResidentMemory {
+public final class ResidentMemory {
     private ResidentMemory() {}
 
-    static long peakBytes() throws IOException {
+    public static long peakBytes() throws IOException {
         return Files.readAllLines(Path.of("/proc/self/status")).stream()
                 .filter(line -> line.startsWith("VmHWM:"))
                 .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) << 10)
