@@ -142,6 +142,15 @@ final class Cluster implements AutoCloseable {
         return directory.resolve(Launch.name(node)).resolve(ServiceHost.DATA);
     }
 
+    /** Sets aside the hosts' logs so far, whose warnings depend on which host started first. */
+    void archiveSetupLogs() throws IOException {
+        for (int node : hosts.keySet()) {
+            Path log = data(node).resolveSibling("output.log");
+            Files.copy(log, log.resolveSibling("setup.log"));
+            Files.writeString(log, "");
+        }
+    }
+
     /** Returns the lines that each process has logged, by its name. */
     Map<String, List<String>> logs() throws IOException {
         Map<String, List<String>> logs = new TreeMap<>();

@@ -28,7 +28,7 @@ enum Figure {
     OVERRUN("Steps outlasted the load by, s", 1_000_000_000, 1),
     CALLS("Calls", 1, 0),
     FAILED_CALLS("Failed calls", 1, 0),
-    /** Those of the hosts and the client, including the setup. */
+    /** Those of the hosts and the client, after the setup. */
     WARNINGS("Warnings", 1, 0);
 
     final String label;

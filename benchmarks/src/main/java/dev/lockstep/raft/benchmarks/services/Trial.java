@@ -87,6 +87,7 @@ final class Trial {
                 Figure.INITIAL_HEAP,
                 Collections.max(cluster.askAll(ServiceHost.Request.MEASURE, Long.class)));
         cluster.poll();
+        cluster.archiveSetupLogs();
         return client;
     }
 
