@@ -44,6 +44,7 @@ module dev.lockstep.raft.core {
     exports dev.lockstep.raft.runtime.request to
             dev.lockstep.raft.client,
             dev.lockstep.raft.coordination,
+            dev.lockstep.raft.jackson,
             dev.lockstep.raft.metrics.micrometer,
             dev.lockstep.raft.testkit;
     exports dev.lockstep.raft.runtime.subscription to

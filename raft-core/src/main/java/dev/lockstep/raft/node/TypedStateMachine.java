@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.runtime.proposal.TimerValidation;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.DurableStateMachine;
@@ -83,7 +84,7 @@ public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachi
 
     @Override
     public final void validateProposal(Payload command) {
-        C decoded = decode(command);
+        C decoded = UntrustedInput.decode(() -> decode(command));
         try {
             validateProposed(decoded);
         } catch (NotDone explained) {
@@ -122,7 +123,7 @@ public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachi
      */
     @Override
     public void validateScheduledPayload(Payload command) {
-        C decoded = decode(command);
+        C decoded = UntrustedInput.decode(() -> decode(command));
         try {
             validateProposed(decoded);
         } catch (HeldBack early) {
@@ -168,7 +169,7 @@ public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachi
                 read(
                         last != null && last.encoded().equals(query)
                                 ? last.query()
-                                : codecs.queries().decode(query)));
+                                : decodeQuery(query)));
     }
 
     /**
@@ -184,7 +185,7 @@ public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachi
 
     @Override
     public final @Nullable PreparedQuery<Payload> prepareQuery(Payload query) {
-        Q decoded = codecs.queries().decode(query);
+        Q decoded = decodeQuery(query);
         PreparedQuery<R> prepared = prepareRead(decoded);
         if (prepared == null) {
             declined = new Decoded<>(query, decoded);
@@ -201,6 +202,10 @@ public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachi
                 prepared.close();
             }
         };
+    }
+
+    private Q decodeQuery(Payload query) {
+        return UntrustedInput.decode(() -> codecs.queries().decode(query));
     }
 
     private C decode(Payload command) {

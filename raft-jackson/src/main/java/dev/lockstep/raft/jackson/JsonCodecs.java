@@ -50,7 +50,8 @@ public final class JsonCodecs {
     }
 
     /**
-     * Creates a codec for one type, such as events, with the rules for commands.
+     * Creates a codec for one type, such as rows or events. As in commands, null is allowed only in
+     * components annotated {@code Nullable}.
      *
      * @throws IllegalArgumentException if the type cannot be stored, or two stored names collide
      */

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import dev.lockstep.raft.jackson.SchemaGraph.Member;
 import dev.lockstep.raft.jackson.SchemaGraph.Node;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.CommandSchema;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -47,13 +48,17 @@ final class JsonCommandSchema implements CommandSchema {
 
     @Override
     public void decode(Payload command) {
-        decoder.accept(command);
+        UntrustedInput.validate(() -> decoder.accept(command));
     }
 
     @Override
     public @Nullable Check checkFor(String other) {
         SchemaGraph graph = SchemaGraph.parse(other);
-        return graph == null ? null : command -> unsupportedPart(graph, command);
+        return graph == null
+                ? null
+                : command ->
+                        UntrustedInput.<@Nullable String>decode(
+                                () -> unsupportedPart(graph, command));
     }
 
     /** Releases share a command type, because each must decode the log of its predecessor. */

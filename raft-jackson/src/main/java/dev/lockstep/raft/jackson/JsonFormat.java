@@ -24,21 +24,29 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Writes and reads whole JSON documents of one type. This class is thread-safe. */
+/**
+ * Writes and reads whole JSON documents of one type. This class is thread-safe.
+ *
+ * <p>The limits for requests apply only where {@link Purpose#isLimited} says so. Never raise them:
+ * versions before 0.7 apply them to committed commands too, and would halt.
+ */
 final class JsonFormat<T> implements Codec<T>, DescribedFormat {
-    /** Requests nest less deeply than the state, so that a snapshot can hold any of them. */
+    /** Requests nest less deeply than the state, so that a snapshot or row can hold any of them. */
     static final int MAX_REQUEST_DEPTH = 100;
 
     static final int MAX_REQUEST_DIGITS = 1000;
 
-    private static final JsonFactory REQUESTS = factory(MAX_REQUEST_DEPTH, MAX_REQUEST_DIGITS);
+    private static final JsonFactory REQUESTS =
+            factory(
+                    MAX_REQUEST_DEPTH,
+                    MAX_REQUEST_DIGITS,
+                    StreamReadConstraints.DEFAULT_MAX_NAME_LEN);
 
-    private static final JsonFactory OTHERS = factory(1000, Integer.MAX_VALUE);
+    private static final JsonFactory OTHERS = factory(1000, Integer.MAX_VALUE, Integer.MAX_VALUE);
 
     private final Class<T> type;
     private final Purpose purpose;
     private final Shape shape;
-    private final JsonFactory factory;
     private volatile @Nullable Object initial;
 
     /** Created on first use. Threads that race create equal ones. */
@@ -55,14 +63,15 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
         this.type = Objects.requireNonNull(type, "type");
         this.purpose = purpose;
         this.shape = Shapes.root(type, purpose, valueTypes);
-        this.factory = purpose == Purpose.REQUEST ? REQUESTS : OTHERS;
     }
 
     @Override
     public CommandSchema commandSchema() {
         CommandSchema known = schema;
         if (known == null) {
-            known = new JsonCommandSchema(shape, factory, this::decode);
+            known =
+                    new JsonCommandSchema(
+                            shape, purpose == Purpose.REQUEST ? REQUESTS : OTHERS, this::decode);
             schema = known;
         }
         return known;
@@ -101,7 +110,7 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
     }
 
     /** Sets every limit, since an application can change Jackson's defaults for the whole JVM. */
-    private static JsonFactory factory(int maxDepth, int maxDigits) {
+    private static JsonFactory factory(int maxDepth, int maxDigits, int maxNameBytes) {
         return new JsonFactoryBuilder()
                 .disable(StreamReadFeature.AUTO_CLOSE_SOURCE)
                 .disable(StreamWriteFeature.AUTO_CLOSE_TARGET)
@@ -111,6 +120,7 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
                                 .maxNestingDepth(maxDepth)
                                 .maxNumberLength(maxDigits)
                                 .maxStringLength(Integer.MAX_VALUE)
+                                .maxNameLength(maxNameBytes)
                                 .maxDocumentLength(-1)
                                 .build())
                 .streamWriteConstraints(
@@ -148,7 +158,7 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
     }
 
     void write(T value, OutputStream target) throws IOException {
-        try (JsonGenerator out = factory.createGenerator(target)) {
+        try (JsonGenerator out = OTHERS.createGenerator(target)) {
             try {
                 shape.write(value, out, purpose);
             } catch (RuntimeException | JacksonException e) {
@@ -160,6 +170,7 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
     @SuppressWarnings({"unchecked", "NullAway"}) // the shape is that of T; a result may be null
     T read(InputStream source) throws IOException {
         Marks marks = purpose == Purpose.STATE ? new Marks(source) : null;
+        JsonFactory factory = purpose.isLimited() ? REQUESTS : OTHERS;
         try (JsonParser in = factory.createParser(marks == null ? source : marks)) {
             try {
                 in.nextToken();

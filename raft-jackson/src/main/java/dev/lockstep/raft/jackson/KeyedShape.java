@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -156,7 +157,12 @@ final class KeyedShape extends Shape {
         if (values == null) {
             Set<@Nullable Object> set = order.newSet(keys);
             while (in.nextToken() != JsonToken.END_ARRAY) {
-                load(set, keys.read(in, purpose));
+                Object element = keys.read(in, purpose);
+                load(set, element);
+                if (set.size() == count && keepsAlikeKeys(purpose)) {
+                    set = new LinkedHashSet<>(set);
+                    set.add(element);
+                }
                 checkDistinct(++count, set.size());
             }
             return set;
@@ -172,11 +178,25 @@ final class KeyedShape extends Shape {
             Object key = keys.read(in, purpose);
             in.nextToken();
             Object counterpart = key == null || initial.isEmpty() ? null : initial.get(key);
+            if (map instanceof SortedMap<?, ?> && keepsAlikeKeys(purpose) && map.containsKey(key)) {
+                map = new LinkedHashMap<>(map);
+            }
             load(map, key, values.read(in, purpose, counterpart));
             checkDistinct(++count, map.size());
             expectNext(in, JsonToken.END_ARRAY);
         }
         return map;
+    }
+
+    /**
+     * Returns whether to keep keys that have the same content but are not equal, because they hold
+     * arrays. A snapshot refuses to write those.
+     */
+    private boolean keepsAlikeKeys(Purpose purpose) {
+        return purpose != Purpose.STATE
+                && declared == Order.CANONICAL
+                && !(keys instanceof ScalarShape<?>)
+                && !purpose.isLimited();
     }
 
     static void load(Set<@Nullable Object> set, @Nullable Object element) {

@@ -1,13 +1,22 @@
 package dev.lockstep.raft.jackson;
 
+import dev.lockstep.raft.runtime.request.UntrustedInput;
+
 /** The use of an encoded value, which decides how strictly it is checked. */
 enum Purpose {
-    /** A command or query. Null is refused, so that it cannot make {@code apply} throw. */
+    /**
+     * A command, query, row or event. Null is refused, so that it cannot make {@code apply} throw.
+     */
     REQUEST,
 
     /** A result. Null is allowed, because a failure to encode it would halt the replica. */
     RESULT,
 
     /** The state. Null is allowed, and collections keep their {@link Order}. */
-    STATE
+    STATE;
+
+    /** Returns whether the limits against hostile requests apply to what this thread decodes. */
+    boolean isLimited() {
+        return this == REQUEST && UntrustedInput.isCurrent();
+    }
 }

@@ -108,7 +108,7 @@ final class ScalarShape<T> extends Shape {
         add(
                 BigDecimal.class,
                 Syntax.DECIMAL,
-                BigDecimal::new,
+                ScalarShape::decimal,
                 BigDecimal::toString,
                 Comparator.<BigDecimal>naturalOrder().thenComparingInt(BigDecimal::scale));
         add(
@@ -249,6 +249,17 @@ final class ScalarShape<T> extends Shape {
         }
     }
 
+    /** Java 17 prints exponents beyond the range of an int, but does not parse them. */
+    private static BigDecimal decimal(String text) {
+        int exponent = text.indexOf("E+");
+        if (exponent < 0) {
+            return new BigDecimal(text);
+        }
+        BigDecimal digits = new BigDecimal(text.substring(0, exponent));
+        long scale = digits.scale() - Long.parseLong(text.substring(exponent + 1));
+        return new BigDecimal(digits.unscaledValue(), Math.toIntExact(scale));
+    }
+
     private static Character character(String text) {
         if (text.length() != 1) {
             throw new IllegalArgumentException("expected one character but found " + text.length());
@@ -334,7 +345,9 @@ final class ScalarShape<T> extends Shape {
         T value = parse.apply(in.getText());
         if (purpose == Purpose.REQUEST
                 && value instanceof BigDecimal decimal
-                && Math.abs((long) decimal.scale()) > MAX_REQUEST_SCALE) {
+                && Math.abs((long) decimal.scale()) > MAX_REQUEST_SCALE
+                // Another spelling cannot come from the encoder.
+                && (purpose.isLimited() || !decimal.toString().equals(in.getText()))) {
             throw new IllegalArgumentException(
                     "the scale of a BigDecimal ("
                             + decimal.scale()

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.math.BigDecimal;
@@ -84,6 +85,11 @@ class PlainDocumentTest {
 
     @Test
     void limitsAreThoseOfJackson() {
+        compareNearLimits();
+        UntrustedInput.validate(PlainDocumentTest::compareNearLimits);
+    }
+
+    private static void compareNearLimits() {
         for (Value value : List.of(Switch.ON, new Many(List.of()))) {
             for (int level = 0; level < 36; level++) {
                 value = new Many(List.of(value));

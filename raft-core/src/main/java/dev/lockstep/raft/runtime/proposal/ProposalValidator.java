@@ -11,6 +11,7 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.runtime.request.CommandSizeLimit;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -77,7 +78,7 @@ public final class ProposalValidator {
     /** Returns the failure for a command that is invalid or held back, or null. */
     private @Nullable NotDone refusal(Payload command) {
         try {
-            machine.validateProposal(command);
+            UntrustedInput.validate(() -> machine.validateProposal(command));
         } catch (Throwable e) {
             NotDone early = e instanceof NotDone ? null : ofAnotherRelease(command);
             return early == null ? refusalFor(e) : early;
@@ -149,7 +150,7 @@ public final class ProposalValidator {
         if (kind == EntryKind.SESSION || kind == EntryKind.SESSION_QUOTA) {
             return true;
         }
-        Payload command = payload;
+        Payload command;
         if (kind == EntryKind.SESSION_COMMAND) {
             // The check of the size avoids decoding a large command.
             SessionCommand numbered =
@@ -160,9 +161,12 @@ public final class ProposalValidator {
                 return false;
             }
             command = numbered.command();
+        } else {
+            command = payload;
         }
         try {
-            return command.size() <= MAX_ESSENTIAL_BYTES && machine.isEssential(command);
+            return command.size() <= MAX_ESSENTIAL_BYTES
+                    && UntrustedInput.decode(() -> machine.isEssential(command));
         } catch (Throwable e) {
             return false; // as in refusal, no state has changed
         }

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.proposal;
 
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.StateMachine;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +35,7 @@ public final class TimerValidation {
     void run(StateMachine machine, Payload command) {
         CURRENT.set(this);
         try {
-            machine.validateScheduledPayload(command);
+            UntrustedInput.validate(() -> machine.validateScheduledPayload(command));
         } finally {
             CURRENT.remove();
         }

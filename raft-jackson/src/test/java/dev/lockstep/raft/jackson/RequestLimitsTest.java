@@ -1,0 +1,108 @@
+package dev.lockstep.raft.jackson;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.node.Codecs;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.testkit.cluster.RaftCluster;
+import java.io.DataInputStream;
+import java.math.BigDecimal;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** A host refuses the requests that are costly, and that versions before 0.7 cannot decode. */
+class RequestLimitsTest {
+    record Pay(BigDecimal amount, List<Pay> more) {}
+
+    private static final Codec<Pay> JSON = JsonCodecs.of(Pay.class);
+    private static final Codec<Pay> WRAPPED = Codec.of(JSON::encode, JSON::decode);
+
+    private static Payload pay(String amount, int depth) {
+        Pay pay = new Pay(new BigDecimal(amount), List.of());
+        for (int level = 2; level < depth; level += 2) {
+            pay = new Pay(BigDecimal.ONE, List.of(pay));
+        }
+        return JSON.encode(pay);
+    }
+
+    private static void assertLimited(StateMachine machine, boolean queriesToo) {
+        try (RaftCluster cluster = RaftCluster.simulated(1, 1)) {
+            RaftGroup group = cluster.host("n1").open("g", List.of(NodeId.of("n1")), machine);
+            for (Payload beyond :
+                    List.of(
+                            pay("1E+999999999", 2),
+                            pay("1E-1001", 2),
+                            pay("1".repeat(1001), 2),
+                            pay("1", 102))) {
+                assertThatThrownBy(group.propose(beyond)::join)
+                        .hasMessageContaining("refused the command");
+                assertThatThrownBy(() -> JSON.commandSchema().decode(beyond))
+                        .hasMessageContaining("cannot decode");
+                if (queriesToo) {
+                    assertThatThrownBy(group.read(beyond)::join)
+                            .hasStackTraceContaining("cannot decode");
+                }
+                assertThat(JSON.encode(JSON.decode(beyond))).as("as a row").isEqualTo(beyond);
+            }
+            for (Payload within : List.of(pay("1E-1000", 100), pay("1".repeat(1000), 2))) {
+                assertThat(group.propose(within).join()).isEqualTo(within);
+            }
+        }
+    }
+
+    @Test
+    void limitsApplyThroughAWrappedCodec() {
+        assertLimited(
+                new JsonStateMachine<String, Pay, Pay, Pay>(
+                        new Codecs<>(WRAPPED, WRAPPED, WRAPPED), String.class, "") {
+                    @Override
+                    protected Pay apply(Pay command, Command entry, EventSink events) {
+                        return command;
+                    }
+
+                    @Override
+                    protected Pay read(Pay query) {
+                        return query;
+                    }
+                },
+                true);
+    }
+
+    @Test
+    void limitsApplyToTheValidationOfAnUntypedStateMachine() {
+        assertLimited(
+                new StateMachine() {
+                    @Override
+                    public void validateProposal(Payload command) {
+                        Pay unused = JSON.decode(command);
+                    }
+
+                    @Override
+                    public Payload apply(Command command) {
+                        return command.payload();
+                    }
+
+                    @Override
+                    public Payload query(Payload query) {
+                        return query;
+                    }
+
+                    @Override
+                    public SnapshotSource snapshot() {
+                        return out -> {};
+                    }
+
+                    @Override
+                    public void restore(DataInputStream in) {}
+                },
+                false);
+    }
+}
