@@ -272,7 +272,7 @@ public final class RaftCore {
         } else if (event instanceof Event.CompareStates) {
             roles.current().onCompareStates();
         } else if (event instanceof Event.CompareUrgently urgent) {
-            roles.current().onCompareUrgently(urgent.afterIndex());
+            roles.current().onCompareUrgently(urgent.afterIndex(), urgent.mayOmitParts());
         } else if (event instanceof Event.Closed) {
             announceClose();
         } else if (event instanceof Event.Disconnected disconnected) {
@@ -649,6 +649,12 @@ public final class RaftCore {
     public Standing standing(ReplicaId replica, long afterIndex) {
         Leader leader = activeLeader();
         return leader != null ? leader.standing(replica, afterIndex) : Standing.PENDING;
+    }
+
+    /** Returns whether this leader's latest comparison lacked parts that have proved necessary. */
+    public boolean owesParts() {
+        Leader leader = activeLeader();
+        return leader != null && leader.owesParts();
     }
 
     /** Returns whether the group's history has an application command, as far as is known here. */

@@ -2,7 +2,6 @@ package dev.lockstep.raft.model;
 
 import java.util.Collections;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * Hashes of a replica's state at one log index. They are equal on all correct replicas.
@@ -65,7 +64,7 @@ public record StateHash(
             throw new IllegalArgumentException(
                     "the state machine hash must be 0 if none is offered: " + machine);
         }
-        parts = parts.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(parts));
+        parts = parts.isEmpty() ? Map.of() : Collections.unmodifiableMap(new PartHashes(parts));
     }
 
     /** Creates hashes without parts. */

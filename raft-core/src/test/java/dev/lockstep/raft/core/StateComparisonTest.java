@@ -443,7 +443,7 @@ class StateComparisonTest {
     }
 
     @Test
-    void partsAreRequestedAtFirstAndWhileSchemesDiffer() {
+    void partsAreRequestedOnlyWhileSchemesDiffer() {
         CoreProbe leader = leaderOf(3);
         leader.event(new Event.CompareStates());
         own(leader, schemed(40, 1, 10));
@@ -457,7 +457,41 @@ class StateComparisonTest {
 
         assertThat(entries)
                 .map(entry -> ComparisonKind.of(entry.payload()).hasParts())
-                .containsExactly(true, false, true);
+                .containsExactly(false, false, true);
+    }
+
+    private static List<ComparisonKind> compareUrgently(
+            CoreProbe leader, long afterIndex, boolean mayOmitParts) {
+        long last = leader.core.lastIndex();
+        leader.event(new Event.CompareUrgently(afterIndex, mayOmitParts));
+        return appended(leader).stream()
+                .filter(entry -> entry.index() > last)
+                .map(entry -> ComparisonKind.of(entry.payload()))
+                .toList();
+    }
+
+    @Test
+    void replicaWithAnotherSchemeWaitsForAComparisonInParts() {
+        CoreProbe leader = leaderOf(2);
+        long opened = leader.core.lastIndex();
+        assertThat(compareUrgently(leader, opened, true))
+                .containsExactly(ComparisonKind.URGENT_WHOLE);
+        own(leader, schemed(opened + 1, 1, 10).withParts(Map.of()));
+        report(leader, 2, schemed(opened + 1, 2, 11).withParts(Map.of()));
+        assertThat(leader.core.standing(id(2), opened)).isEqualTo(Standing.PENDING);
+        assertThat(leader.core.owesParts()).isTrue();
+
+        assertThat(compareUrgently(leader, opened, true)).containsExactly(ComparisonKind.URGENT);
+        assertThat(compareUrgently(leader, opened, true)).isEmpty();
+        assertThat(leader.core.owesParts()).isFalse();
+        own(leader, schemed(opened + 2, 1, 10));
+        report(leader, 2, schemed(opened + 2, 2, 11));
+        assertThat(leader.core.standing(id(2), opened)).isEqualTo(Standing.DIFFERS);
+    }
+
+    @Test
+    void urgentComparisonCanBeOfTheKindThatEarlierVersionsKnow() {
+        assertThat(compareUrgently(leaderOf(3), 0, false)).containsExactly(ComparisonKind.URGENT);
     }
 
     @Test
@@ -520,10 +554,10 @@ class StateComparisonTest {
     void requestsForTheSameIndexShareOneUrgentComparison() {
         CoreProbe leader = leaderOf(3);
         long last = leader.core.lastIndex();
-        leader.event(new Event.CompareUrgently(last));
-        leader.event(new Event.CompareUrgently(last));
+        leader.event(new Event.CompareUrgently(last, true));
+        leader.event(new Event.CompareUrgently(last, true));
         assertThat(leader.core.lastIndex()).isEqualTo(last + 1);
-        leader.event(new Event.CompareUrgently(last + 1));
+        leader.event(new Event.CompareUrgently(last + 1, true));
         assertThat(leader.core.lastIndex()).isEqualTo(last + 2);
     }
 

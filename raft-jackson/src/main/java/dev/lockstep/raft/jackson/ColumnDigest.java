@@ -5,11 +5,10 @@ import static dev.lockstep.raft.jackson.StateDigest.combine;
 
 import dev.lockstep.raft.jackson.Column.Location;
 import dev.lockstep.raft.jackson.Column.Step;
-import java.util.ArrayList;
+import dev.lockstep.raft.jackson.TermCache.Terms;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,14 +23,10 @@ import org.jspecify.annotations.Nullable;
  * those of a shared value can be reused. Any change here needs a new version in {@link Columns}.
  */
 final class ColumnDigest {
-    @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Terms(int[] columns, long[] hashes) {}
-
     private final Capture capture;
     private final StateDigest digest;
 
-    /** The terms of each column's large values, in case the state shares them. */
-    private final List<IdentityHashMap<Object, Terms>> remembered = new ArrayList<>();
+    private final TermCache remembered;
 
     /** Where {@link #sum} last put each column's term. */
     private final int[] positions;
@@ -45,9 +40,7 @@ final class ColumnDigest {
         this.capture = capture;
         this.digest = new StateDigest(layouts, capture);
         this.positions = new int[columnCount];
-        for (int i = 0; i < columnCount; i++) {
-            remembered.add(new IdentityHashMap<>(1));
-        }
+        this.remembered = new TermCache(columnCount);
     }
 
     /** Returns the hash of every column by its key, which is 0 if it holds no value. */
@@ -72,8 +65,7 @@ final class ColumnDigest {
             pushOwn(column, digest.of(column.layout, value, slot));
             return;
         }
-        IdentityHashMap<Object, Terms> known = remembered.get(column.index);
-        Terms earlier = known.isEmpty() ? null : known.get(value);
+        Terms earlier = remembered.get(column, value);
         if (earlier != null) {
             for (int i = 0; i < earlier.columns().length; i++) {
                 push(earlier.columns()[i], earlier.hashes()[i]);
@@ -91,13 +83,15 @@ final class ColumnDigest {
             }
             default -> pushOwn(column, addItems(column.layout, steps, value, slot));
         }
-        if (StateDigest.makeSpaceIfLarge(known, work - before)) {
+        if (remembered.accepts(work - before)) {
             sum(start);
-            known.put(
+            remembered.put(
+                    column,
                     value,
                     new Terms(
                             Arrays.copyOfRange(columns, start, size),
-                            Arrays.copyOfRange(hashes, start, size)));
+                            Arrays.copyOfRange(hashes, start, size),
+                            work - before));
         }
     }
 

@@ -21,7 +21,6 @@ final class JsonState<S> implements StateHasher {
     private final List<Layout> layouts;
     private final long scheme;
     private final StateAudit audit = new StateAudit();
-    private List<Column> columns = List.of();
     private boolean warnedOfFile;
 
     JsonState(JsonFormat<S> format, Supplier<S> state) {
@@ -127,18 +126,11 @@ final class JsonState<S> implements StateHasher {
             @Override
             public Map<Long, Long> parts() {
                 try {
-                    return ColumnDigest.of(layouts, columns(), capture);
+                    return ColumnDigest.of(layouts, Columns.of(layouts.get(0)), capture);
                 } catch (StackOverflowError e) {
                     throw Capturer.tooDeep();
                 }
             }
         };
-    }
-
-    private synchronized List<Column> columns() {
-        if (columns.isEmpty()) {
-            columns = Columns.of(layouts.get(0));
-        }
-        return columns;
     }
 }

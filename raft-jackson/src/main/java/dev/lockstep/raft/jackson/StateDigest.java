@@ -34,7 +34,7 @@ final class StateDigest {
     static final int CONSTANT = -1;
 
     /** The hash of a value with fewer parts is cheaper to compute again than to remember. */
-    private static final int MIN_REMEMBERED_WORK = 64;
+    static final int MIN_REMEMBERED_WORK = 64;
 
     private static final int MAX_REMEMBERED = 1 << 16;
 
@@ -145,7 +145,7 @@ final class StateDigest {
     }
 
     /** Returns whether a result that took this much work should be added to those remembered. */
-    static boolean makeSpaceIfLarge(Map<?, ?> known, long work) {
+    private static boolean makeSpaceIfLarge(Map<?, ?> known, long work) {
         if (work < MIN_REMEMBERED_WORK) {
             return false;
         }

@@ -14,10 +14,13 @@ public enum ComparisonKind {
     URGENT(Payload.of(2)),
 
     /**
-     * Like {@link #BY_TIME}, for which versions before 0.6 take it, while the replicas' schemes may
+     * Like {@link #BY_TIME}, for which versions before 0.6 take it, while the replicas' schemes
      * differ.
      */
-    IN_PARTS(Payload.of(3));
+    IN_PARTS(Payload.of(3)),
+
+    /** Like {@link #URGENT}, without parts. Versions before 0.7 take it for {@link #BY_TIME}. */
+    URGENT_WHOLE(Payload.of(4));
 
     @SuppressWarnings("ImmutableEnumChecker") // a payload is immutable
     private final Payload payload;
@@ -37,6 +40,11 @@ public enum ComparisonKind {
             }
         }
         return BY_TIME;
+    }
+
+    /** Returns whether state hashers run without waiting for their budget. */
+    public boolean isUrgent() {
+        return this == URGENT || this == URGENT_WHOLE;
     }
 
     /** Returns whether state hashers also hash the parts of their states. */

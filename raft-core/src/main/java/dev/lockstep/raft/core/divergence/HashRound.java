@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.model.StateHash.Part;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
@@ -111,13 +112,27 @@ final class HashRound {
         return reports.values().stream().filter(hash -> hash.scheme() == 0);
     }
 
-    /** Returns how many different schemes other than 0 have been reported. */
-    long schemes() {
-        return reports.values().stream()
-                .mapToLong(StateHash::scheme)
-                .filter(scheme -> scheme != 0)
-                .distinct()
-                .count();
+    /** Returns whether a scheme other than 0 has been reported. */
+    boolean hasScheme() {
+        return reports.values().stream().anyMatch(hash -> hash.scheme() != 0);
+    }
+
+    /** Returns the scheme of each replica that has hashed its state machine. */
+    Map<ReplicaId, Long> schemes() {
+        Map<ReplicaId, Long> schemes = new TreeMap<>();
+        reports.forEach(
+                (replica, hash) -> {
+                    if (hasMachine(hash)) {
+                        schemes.put(replica, hash.scheme());
+                    }
+                });
+        return schemes;
+    }
+
+    /** Returns whether the schemes differ, but no replica has reported parts. */
+    boolean lacksParts() {
+        return schemes().values().stream().distinct().count() > 1
+                && reports.values().stream().allMatch(hash -> hash.parts().isEmpty());
     }
 
     /** Returns the hashes with which a majority of the full voters agrees up to a part. */

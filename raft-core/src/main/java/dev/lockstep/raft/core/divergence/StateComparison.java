@@ -39,10 +39,10 @@ import org.jspecify.annotations.Nullable;
  * therefore be halted by this leader alone, so verdicts of several leaders never add up to a
  * quorum.
  *
- * <p>Hashers compute the parts only for urgent comparisons, for a leader's first one, and while
- * schemes differ. Such hashes have their own fields in the messages, which earlier versions ignore.
- * A difference in the sessions is only logged, because their retained results differ if a release
- * has changed the result of a command.
+ * <p>Parts cost more than the whole hash, so the leader requests them once the reports show that
+ * schemes differ, and repeats a comparison that lacked them. Such hashes have their own fields in
+ * the messages, which earlier versions ignore. A difference in the sessions is only logged, because
+ * their retained results differ if a release has changed the result of a command.
  *
  * <p>A majority also decides the {@code Standing} of a replica that has just opened. Without one,
  * the leader waits for all running full voters, and ignores those that are known to differ. If the
@@ -73,6 +73,17 @@ public final class StateComparison {
 
     private boolean hasReportedResults;
 
+    /** Whether the replicas' latest reports have different schemes. */
+    private boolean needsParts;
+
+    /** All requests for the hashers after this index include the parts. */
+    private long wholeIndex;
+
+    // The indexes of the latest requests of these kinds, or 0.
+    private long partsIndex;
+    private long urgentIndex;
+    private long urgentPartsIndex;
+
     public StateComparison(
             Environment env,
             TermState terms,
@@ -80,7 +91,9 @@ public final class StateComparison {
             Health health,
             Configurations configurations,
             ProgressTracker followers,
-            DivergenceGuard divergence) {
+            DivergenceGuard divergence,
+            long lastIndex) {
+        this.wholeIndex = lastIndex;
         this.env = env;
         this.terms = terms;
         this.outbox = outbox;
@@ -101,11 +114,12 @@ public final class StateComparison {
         // Frequent comparisons of the log must not displace a slow one of the state.
         List<HashRound> alike =
                 rounds.values().stream()
-                        .filter(each -> (each.schemes() == 0) == (round.schemes() == 0))
+                        .filter(each -> each.hasScheme() == round.hasScheme())
                         .toList();
         if (alike.size() > KEPT) {
             rounds.remove(alike.get(0).index); // possibly the new one, if the replica lags
         }
+        needsParts = latestSchemesDiffer();
         StateHash differing = round.firstDiffering(any -> true);
         if (differing != null) {
             judge(round, differing);
@@ -114,9 +128,42 @@ public final class StateComparison {
         }
     }
 
-    /** Returns whether the replicas' schemes have differed lately, or are not known yet. */
+    private boolean latestSchemesDiffer() {
+        Map<ReplicaId, Long> latest = new TreeMap<>();
+        for (HashRound round : rounds.values()) {
+            if (round.hasScheme()) {
+                latest.putAll(round.schemes());
+            }
+        }
+        return latest.values().stream().distinct().count() > 1;
+    }
+
+    /** Records that the leader has appended a request for the hashers. */
+    public void requested(ComparisonKind kind, long index) {
+        if (kind.hasParts()) {
+            partsIndex = index;
+        } else {
+            wholeIndex = index;
+        }
+        if (kind.isUrgent()) {
+            urgentIndex = index;
+            urgentPartsIndex = kind.hasParts() ? index : urgentPartsIndex;
+        }
+    }
+
+    /** Returns whether the replicas' schemes are known to differ. */
     public boolean needsParts() {
-        return rounds.isEmpty() || rounds.values().stream().anyMatch(each -> each.schemes() > 1);
+        return needsParts;
+    }
+
+    /** Returns whether the latest request lacked parts that have proved necessary. */
+    public boolean owesParts() {
+        return needsParts && partsIndex < wholeIndex;
+    }
+
+    /** Returns whether no urgent request after an index can compare all replicas. */
+    public boolean needsUrgentAfter(long index) {
+        return (needsParts ? urgentPartsIndex : urgentIndex) <= index;
     }
 
     private void agree(HashRound round, StateHash any) {
@@ -300,6 +347,9 @@ public final class StateComparison {
         }
         if (fullVoters().anyMatch(voter -> isRunning(voter) && round.of(voter) == null)) {
             return Standing.PENDING;
+        }
+        if (round.index <= wholeIndex && round.lacksParts()) {
+            return Standing.PENDING; // a comparison in parts follows
         }
         return standingWithoutMajority(replica, own, round);
     }

@@ -111,8 +111,10 @@ public sealed interface Event {
     /**
      * A replica that has just opened waits for a comparison, which the leader is to start at once
      * unless it has started such a one after the index.
+     *
+     * @param mayOmitParts whether it may be of the kind without parts, if the schemes allow that
      */
-    record CompareUrgently(long afterIndex) implements Event {}
+    record CompareUrgently(long afterIndex, boolean mayOmitParts) implements Event {}
 
     /**
      * Starts a batch of proposals, and only supplies its time. The host then calls {@code

@@ -84,9 +84,6 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     /** Null unless another site could take over with the help of a witness. */
     private @Nullable SiteTiebreak tiebreak;
 
-    /** The index of the latest urgent comparison, or 0. */
-    private long urgentComparisonIndex;
-
     Leader(RaftState state, RoleManager roles) {
         super(state, roles);
         term = state.terms.current();
@@ -558,18 +555,24 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     @Override
     public void onCompareStates() {
         if (!defersProposals() && canCompare()) {
-            ComparisonKind kind =
-                    comparison().needsParts() ? ComparisonKind.IN_PARTS : ComparisonKind.BY_TIME;
-            append(EntryKind.COMPARE_STATE, kind.payload());
+            compare(comparison().needsParts() ? ComparisonKind.IN_PARTS : ComparisonKind.BY_TIME);
         }
     }
 
     @Override
-    public void onCompareUrgently(long afterIndex) {
-        if (urgentComparisonIndex <= afterIndex && !defersProposals() && canCompare()) {
-            urgentComparisonIndex =
-                    append(EntryKind.COMPARE_STATE, ComparisonKind.URGENT.payload()).index();
+    public void onCompareUrgently(long afterIndex, boolean mayOmitParts) {
+        if (comparison().needsUrgentAfter(afterIndex) && !defersProposals() && canCompare()) {
+            boolean isWhole = mayOmitParts && !comparison().needsParts();
+            compare(isWhole ? ComparisonKind.URGENT_WHOLE : ComparisonKind.URGENT);
         }
+    }
+
+    private void compare(ComparisonKind kind) {
+        comparison().requested(kind, append(EntryKind.COMPARE_STATE, kind.payload()).index());
+    }
+
+    public boolean owesParts() {
+        return comparison != null && comparison.owesParts();
     }
 
     private boolean canCompare() {
@@ -600,7 +603,8 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
                             state.health,
                             state.configurations,
                             followers,
-                            state.divergence());
+                            state.divergence(),
+                            state.log.lastIndex());
         }
         return comparison;
     }

@@ -147,7 +147,7 @@ public abstract sealed class RoleState
     /** Called when the runtime wants the replicas to run their state hashers. */
     public void onCompareStates() {}
 
-    public void onCompareUrgently(long afterIndex) {}
+    public void onCompareUrgently(long afterIndex, boolean mayOmitParts) {}
 
     /** Called when this replica has computed a state hash. */
     public void onStateHash(StateHash hash) {}

@@ -396,7 +396,7 @@ public final class Applier {
                 ComparisonKind kind = ComparisonKind.of(entry.payload());
                 if (hashing != null && kind != ComparisonKind.BY_INDEX) {
                     hashing.request(kind);
-                } else if (kind == ComparisonKind.URGENT && !comparesOnOpen) {
+                } else if (kind.isUrgent() && !comparesOnOpen) {
                     listener.hashed(state.hash(OptionalLong.empty()));
                 } else {
                     listener.hashed(versionedHash());

@@ -78,6 +78,7 @@ public final class StateHashing {
     private volatile boolean missed;
 
     private volatile boolean hasWarned;
+    private volatile boolean mayHaveParts = true;
 
     /**
      * Creates the hashing of one replica.
@@ -121,6 +122,11 @@ public final class StateHashing {
         return hasFailed;
     }
 
+    /** Returns false if the latest capture could not be hashed in parts. Thread-safe. */
+    public boolean mayHaveParts() {
+        return mayHaveParts;
+    }
+
     /** Returns whether other groups' hashes have displaced one since the last call. Thread-safe. */
     public boolean takeMissed() {
         boolean result = missed;
@@ -139,7 +145,7 @@ public final class StateHashing {
 
     /** Hashes the current state, log and sessions. The sessions count against the budget too. */
     void request(ComparisonKind kind) {
-        boolean isUrgent = kind == ComparisonKind.URGENT;
+        boolean isUrgent = kind.isUrgent();
         postponedIndex = applier.state().index();
         postponedKind = kind;
         if (busy || (awaitsBudget && !isUrgent)) {
@@ -166,6 +172,7 @@ public final class StateHashing {
         StateHash library = applier.state().hash(OptionalLong.empty());
         try {
             LongSupplier state = hasher.capture();
+            mayHaveParts = state instanceof StateHasher.InParts;
             long version = applier.hashVersion();
             Supplier<StateHash> captured = () -> hash(library, state, version, kind);
             turn.captured(worker::isRunning);

@@ -233,6 +233,11 @@ public final class CapabilityTable implements MemberReleases {
         return of(node).tellsSchedule();
     }
 
+    @Override
+    public boolean lacksUrgentWhole(NodeId node) {
+        return hasAnswered(node) && !of(node).knowsUrgentWhole();
+    }
+
     /** Returns the lowest feature level and memory budget of this host and the members. */
     public MemberCapabilities capabilities(@Nullable Configuration members) {
         HostCapabilities own = own();

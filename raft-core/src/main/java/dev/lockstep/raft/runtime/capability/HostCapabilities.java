@@ -30,6 +30,8 @@ record HostCapabilities(Map<String, String> values) {
 
     private static final String SCHEDULE = SUPPORTS + "schedule";
 
+    private static final String URGENT_WHOLE = SUPPORTS + "urgent-whole";
+
     private static final String ZONE = SUPPORTS + "zone";
 
     private static final Pattern WORD = Pattern.compile("[!-<>-~]+");
@@ -62,6 +64,7 @@ record HostCapabilities(Map<String, String> values) {
                 ReservedAttributes.APPLICATION_VERSION,
                 (key, old) -> ReservedAttributes.get(application.values(), key));
         all.put(SCHEDULE, "1");
+        all.put(URGENT_WHOLE, "1");
         all.compute(ZONE, (key, old) -> application.zone());
         return in(all);
     }
@@ -102,6 +105,10 @@ record HostCapabilities(Map<String, String> values) {
 
     boolean tellsSchedule() {
         return values.containsKey(SCHEDULE);
+    }
+
+    boolean knowsUrgentWhole() {
+        return values.containsKey(URGENT_WHOLE);
     }
 
     @Nullable String zone() {

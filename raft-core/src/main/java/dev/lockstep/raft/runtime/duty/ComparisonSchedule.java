@@ -9,7 +9,7 @@ import java.util.SplittableRandom;
 /**
  * Decides when a leader asks the replicas to run their state hashers: an election timeout after its
  * log has grown or a peer has connected, or later if the host's budget requires it. An idle group
- * therefore compares once, and then writes nothing.
+ * therefore compares once, or twice if it turns out to need parts, and then writes nothing.
  */
 final class ComparisonSchedule implements Duty {
     private final Leadership leader;
@@ -36,7 +36,8 @@ final class ComparisonSchedule implements Duty {
         RaftCore core = leader.core();
         RaftOptions options = leader.options();
         long soonestNanos = nowNanos + options.electionTimeout().toNanos();
-        if (options.compareStateEvery() == 0 || core.lastIndex() == requestedIndex) {
+        boolean isCompared = core.lastIndex() == requestedIndex && !core.owesParts();
+        if (options.compareStateEvery() == 0 || isCompared) {
             dueNanos = NEVER;
         } else if (dueNanos == NEVER) {
             dueNanos = Math.max(soonestNanos, hashing.reserve(nowNanos));

@@ -30,4 +30,9 @@ public interface MemberReleases {
 
     /** Returns whether a host's version of Lockstep tells which command it has scheduled. */
     boolean tellsSchedule(NodeId node);
+
+    /** Returns whether a host is connected, and predates the urgent comparison without parts. */
+    default boolean lacksUrgentWhole(NodeId node) {
+        return false;
+    }
 }

@@ -159,7 +159,6 @@ public final class Replica implements GroupTurn.Owner {
         ReplySender replies =
                 new ReplySender(
                         loop, context.callbacks().results(), turn, driver, core::term, sender);
-        admin = new ReplicaAdmin(driver, context, sender, replies, this::report);
         LocalProposals local =
                 new LocalProposals(
                         options.heartbeatInterval().dividedBy(2),
@@ -181,6 +180,15 @@ public final class Replica implements GroupTurn.Owner {
                         applyTracker,
                         loop.clock(),
                         loop.metrics());
+        admin =
+                new ReplicaAdmin(
+                        driver,
+                        context,
+                        sender,
+                        replies,
+                        this::report,
+                        applier,
+                        callers.validator().releases());
         if (durable != null && machine instanceof DurableStateMachine own) {
             applier.watchStore(new ReplicaStore(driver, context, own).condition);
         }

@@ -26,7 +26,10 @@ import dev.lockstep.raft.runtime.admin.AdminOwner;
 import dev.lockstep.raft.runtime.admin.CopyCountRequests;
 import dev.lockstep.raft.runtime.admin.LeaderProbe;
 import dev.lockstep.raft.runtime.admin.Waiter;
+import dev.lockstep.raft.runtime.apply.Applier;
+import dev.lockstep.raft.runtime.apply.StateHashing;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
+import dev.lockstep.raft.runtime.proposal.MemberReleases;
 import dev.lockstep.raft.runtime.request.RefusalCauses;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyFields;
@@ -55,6 +58,8 @@ public final class ReplicaAdmin implements AdminOwner {
     private final AdminCoordinator coordinator;
     private final PeerListCheck peerList;
     private final Consumer<Configuration> reporter;
+    private final Applier applier;
+    private final MemberReleases releases;
 
     /** Null until this replica asks a leader for a count. */
     private @Nullable CopyCountRequests copyCounts;
@@ -64,7 +69,11 @@ public final class ReplicaAdmin implements AdminOwner {
             GroupContext context,
             ReplicaSender sender,
             ReplySender replies,
-            Consumer<Configuration> reporter) {
+            Consumer<Configuration> reporter,
+            Applier applier,
+            MemberReleases releases) {
+        this.releases = releases;
+        this.applier = applier;
         this.reporter = reporter;
         this.driver = driver;
         this.announced = driver.announced();
@@ -248,11 +257,28 @@ public final class ReplicaAdmin implements AdminOwner {
     Standing checkState(ReplicaId replica, CheckState request) {
         Standing standing = core.standing(replica, request.afterIndex());
         if (standing == Standing.PENDING) {
-            driver.step(
-                    new Event.CompareUrgently(
-                            request.retry() ? Long.MAX_VALUE : request.afterIndex()));
+            StateHashing hashing = applier.hashing();
+            boolean hasParts = hashing != null && hashing.mayHaveParts();
+            long lastIndex = core.lastIndex();
+            driver.step(new Event.CompareUrgently(request.afterIndex(), hasParts));
+            if (request.retry() && core.lastIndex() == lastIndex) {
+                // Versions before 0.7 may miss a comparison without parts, because they wait for
+                // their budget. Parts come second, because they can exhaust the heap of 0.6.
+                boolean mayOmitParts = hasParts && !hasEarlierVersion();
+                driver.step(new Event.CompareUrgently(Long.MAX_VALUE, mayOmitParts));
+            }
         }
         return standing;
+    }
+
+    private boolean hasEarlierVersion() {
+        Configuration members = context.view().configuration();
+        return members == null
+                || members.membership().replicas().stream()
+                        .anyMatch(
+                                each ->
+                                        !each.isWitness()
+                                                && releases.lacksUrgentWhole(each.node()));
     }
 
     /** Handles the reply and returns true if it belongs to an administrative request. */
