@@ -17,7 +17,7 @@ final class Batch implements RowSource {
 
     private final Database database;
     private final RowSource stored;
-    private final EmptyRanges emptyRanges = new EmptyRanges();
+    private final DeletedRows deletedRows;
 
     /** An empty value is a deletion. */
     private final NavigableMap<byte[], Optional<byte[]>> changes =
@@ -44,7 +44,8 @@ final class Batch implements RowSource {
 
     Batch(Database database, RocksSettings settings) throws IOException {
         this.database = database;
-        this.stored = database.latest();
+        this.deletedRows = new DeletedRows(database);
+ this.stored = deletedRows.latest();
         this.hashesRows = settings.hashesRows();
         this.rowCache = settings.memory().rowCache();
         this.cacheOwner = rowCache == null ? 0 : rowCache.newOwner();
@@ -87,12 +88,12 @@ final class Batch implements RowSource {
 
     @Override
     public List<Row<byte[], byte[]>> page(KeyRange range, boolean descending, int limit) {
-        if (range.isEmpty()) {
-            return List.of();
-        }
-        return limit == 1 && !descending
-                ? emptyRanges.first(stored, range)
-                : stored.page(range, descending, limit);
+        return stored.page(range, descending, limit);
+    }
+
+    /** Returns the committed rows as they are now. The caller releases them. */
+    DeletedRows.PinnedRows pin() {
+        return deletedRows.pin();
     }
 
     void check(DeclaredTables tables) throws IOException {
@@ -146,7 +147,7 @@ final class Batch implements RowSource {
                 rowCache.put(cacheOwner, change.getKey(), change.getValue().orElse(null));
             }
         }
-        emptyRanges.shrink(changes.navigableKeySet());
+        deletedRows.onCommit(changes);
         changes.clear();
         pendingBytes = 0;
         lastKey = null;

@@ -55,8 +55,6 @@ final class Database {
     private static final byte[] FLUSH_MARK = "flush-mark".getBytes(StandardCharsets.UTF_8);
     private static final String TABLE_RECORD = "table-record/";
     private static final String LOCK_HELD = "(?s)(?!.*While open).*LOCK:.*";
-    private static final int PAGE_BYTES = 256 << 10;
-    private static final int ROW_OVERHEAD_BYTES = 32;
 
     private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
     private final Set<Snapshot> snapshots = ConcurrentHashMap.newKeySet();
@@ -213,19 +211,18 @@ final class Database {
                 batch.put(metadata, RECORDED_HASH, hashBytes);
             }
             writer.write(batch);
-            if (changes.containsValue(Optional.empty())) {
-                compactLastLevel();
-            }
-            return batch.getDataSize() + (long) batch.count() * ROW_OVERHEAD_BYTES;
+            return batch.getDataSize() + (long) batch.count() * Page.ROW_OVERHEAD_BYTES;
         }
     }
 
-    /**
-     * A file that overlaps no other moves to the last level with its deleted rows, as those of a
-     * drained queue do. RocksDB looks for such files only when a snapshot is released.
-     */
-    private void compactLastLevel() {
-        db.releaseSnapshot(db.getSnapshot());
+    /** Runs a {@link LastLevelCompaction}, and waits for it. */
+    void compactDeletions() {
+        try {
+            run(() -> LastLevelCompaction.run(db));
+        } catch (IOException | IllegalStateException ignored) {
+            // The files are busy, the disk is full or the database is closed. A later call tries
+            // again. Corruption has been recorded.
+        }
     }
 
     private void putRecords(WriteBatch batch, Map<String, Optional<String>> records)
@@ -359,7 +356,7 @@ final class Database {
         return writer.stoppedNanos();
     }
 
-    RowSource latest() {
+    Version latest() {
         return new Version(null);
     }
 
@@ -395,24 +392,19 @@ final class Database {
 
         @Override
         public List<Row<byte[], byte[]>> page(KeyRange range, boolean descending, int limit) {
-            return range.isEmpty()
-                    ? List.of()
-                    : unchecked(() -> readPage(range, descending, limit));
+            return read(range, descending, limit, false).rows();
         }
 
-        private List<Row<byte[], byte[]>> readPage(KeyRange range, boolean descending, int limit)
-                throws RocksDBException {
-            try (Slice from = new Slice(range.from());
-                    Slice to = range.to() == null ? null : new Slice(range.to());
-                    ReadOptions reads = new ReadOptions()) {
-                reads.setSnapshot(snapshot).setIterateLowerBound(from);
-                if (to != null) {
-                    reads.setIterateUpperBound(to);
-                }
-                try (RocksIterator cursor = db.newIterator(reads)) {
-                    return collect(cursor, descending, limit);
-                }
-            }
+        /** Returns a page that ends before a long run of deleted rows, or null if one comes first. */
+        @Nullable List<Row<byte[], byte[]>> pageBeforeDeletions(KeyRange range, boolean descending, int limit) {
+            Page page = read(range, descending, limit, true);
+            return page.endsAtDeletions() && page.rows().isEmpty() ? null : page.rows();
+        }
+
+        private Page read(KeyRange range, boolean descending, int limit, boolean stopsAtDeletions) {
+            return range.isEmpty()
+                    ? Page.EMPTY
+                    : unchecked(() -> Page.read(db, snapshot, range, descending, limit, stopsAtDeletions));
         }
 
         /** Must not run concurrently with reads of this version, or before them. */
@@ -426,24 +418,6 @@ final class Database {
                 lock.readLock().unlock();
             }
         }
-    }
-
-    private static List<Row<byte[], byte[]>> collect(
-            RocksIterator cursor, boolean descending, int limit) throws RocksDBException {
-        List<Row<byte[], byte[]>> page = new ArrayList<>();
-        long bytes = 0;
-        Runnable start = descending ? cursor::seekToLast : cursor::seekToFirst;
-        Runnable step = descending ? cursor::prev : cursor::next;
-        for (start.run(); cursor.isValid(); step.run()) {
-            Row<byte[], byte[]> row = new Row<>(cursor.key(), cursor.value());
-            page.add(row);
-            bytes += row.key().length + row.value().length + ROW_OVERHEAD_BYTES;
-            if (page.size() == limit || bytes >= PAGE_BYTES) {
-                break;
-            }
-        }
-        cursor.status(); // a read error also ends the iteration
-        return page;
     }
 
     /** Closes without a flush, because the files will be deleted. */

@@ -16,12 +16,6 @@ import org.rocksdb.WriteOptions;
 
 /** The native options of one database, which must outlive it. */
 final class DatabaseOptions implements AutoCloseable {
-    /**
-     * A scan that steps over this many deleted rows has them flushed and compacted away. That is
-     * about 0.5 ms per scan, at the 0.45 µs per row measured with 200,000 deleted rows.
-     */
-    private static final int DELETIONS = 1000;
-
     final DBOptions database;
     final ColumnFamilyOptions family;
     final ColumnFamilyOptions metadata;
@@ -79,25 +73,15 @@ final class DatabaseOptions implements AutoCloseable {
         tuning.put("compression", "kLZ4Compression");
         tuning.put("write_buffer_size", "" + Math.min(64 << 20, memory.activeBufferBytes()));
         tuning.put("memtable_prefix_bloom_size_ratio", memory.allowsBufferFilter() ? "0.005" : "0");
-        tuning.put("memtable_op_scan_flush_trigger", "" + DELETIONS);
         tuning.put(TunableOptions.BLOCK_SIZE, "4096");
         return tuning;
     }
 
-    /** Only {@link Options} can take a collector. The result shares it. */
-    private ColumnFamilyOptions family(Map<String, String> tuning, BlockBasedTableConfig tables) {
-        try (ColumnFamilyOptions tuned = TunableOptions.family(tuning);
-                Options both = new Options(database, tuned);
-                var compactDeletions =
-                        TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(
-                                DELETIONS, DELETIONS / 2, 0.5)) {
-            both.setTablePropertiesCollectorFactory(List.of(compactDeletions));
-            return new ColumnFamilyOptions(both)
-                    .setTableFormatConfig(tables)
-                    .setMemtableWholeKeyFiltering(true)
-                    // The least that a group takes from the budget.
-                    .setArenaBlockSize(16 << 10);
-        }
+    private static ColumnFamilyOptions family(Map<String, String> tuning, BlockBasedTableConfig tables) {
+        return TunableOptions.family(tuning)
+                .setTableFormatConfig(tables)
+                .setMemtableWholeKeyFiltering(true)
+                .setArenaBlockSize(16 << 10); // the least that a group takes from the budget
     }
 
     @Override

@@ -40,6 +40,34 @@ record KeyRange(byte[] from, byte @Nullable [] to) {
     KeyRange after(byte[] key, boolean descending) {
         return descending
                 ? new KeyRange(from, key)
-                : new KeyRange(Arrays.copyOf(key, key.length + 1), to);
+                : new KeyRange(successor(key), to);
+    }
+
+    /** Returns the part that a scan visits before it reaches a range within this one. */
+    KeyRange before(KeyRange part, boolean descending) {
+        if (!descending) {
+            return new KeyRange(from, part.from);
+        }
+        return part.to == null ? new KeyRange(from, from) : new KeyRange(part.to, to);
+    }
+
+    /** Returns whether the ranges overlap, or one ends where the other starts. */
+    boolean touches(KeyRange other) {
+        return (to == null || Arrays.compareUnsigned(other.from, to) <= 0)
+                && (other.to == null || Arrays.compareUnsigned(from, other.to) <= 0);
+    }
+
+    /** Returns the smallest range that contains both. */
+    KeyRange span(KeyRange other) {
+        return new KeyRange(
+                Arrays.compareUnsigned(from, other.from) <= 0 ? from : other.from,
+                to == null || (other.to != null && Arrays.compareUnsigned(other.to, to) < 0)
+                        ? to
+                        : other.to);
+    }
+
+    /** Returns the lowest key after the given one. */
+    static byte[] successor(byte[] key) {
+        return Arrays.copyOf(key, key.length + 1);
     }
 }

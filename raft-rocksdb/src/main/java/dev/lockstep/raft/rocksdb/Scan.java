@@ -18,7 +18,7 @@ final class Scan {
     private final boolean descending;
     private final ArrayDeque<Row<byte[], byte[]>> page = new ArrayDeque<>();
     private KeyRange remaining;
-    private int rowsRead;
+    private int limit = 1;
     private boolean exhausted;
 
     Scan(
@@ -64,8 +64,8 @@ final class Scan {
 
     private @Nullable Row<byte[], byte[]> peekStored() {
         if (page.isEmpty() && !exhausted) {
-            page.addAll(stored.page(remaining, descending, Math.max(1, 2 * rowsRead)));
-            rowsRead = page.size();
+            page.addAll(stored.page(remaining, descending, limit));
+            limit = (int) Math.min(Integer.MAX_VALUE, (long) limit + page.size());
             exhausted = page.isEmpty();
         }
         return page.peekFirst();

@@ -143,6 +143,7 @@ final class Store {
         }
         try {
             database.sync();
+            database.compactDeletions();
         } finally {
             release(database);
         }
@@ -152,7 +153,7 @@ final class Store {
     synchronized <R> PreparedQuery<R> prepare(DeclaredTables tables, Function<ReadView, R> query) {
         Database database = batch().database();
         var changes = new TreeMap<>(batch().changes());
-        Database.Version version = database.pin();
+        DeletedRows.PinnedRows pinned = batch().pin();
         retain(database);
         return new PreparedQuery<>() {
             private boolean released;
@@ -162,7 +163,7 @@ final class Store {
                 if (released) {
                     throw new IllegalStateException("the query is closed");
                 }
-                ReadView view = new ReadView(tables, version, changes);
+                ReadView view = new ReadView(tables, pinned.rows(), changes);
                 try {
                     return query.apply(view);
                 } finally {
@@ -174,7 +175,7 @@ final class Store {
             public synchronized void close() {
                 if (!released) {
                     released = true;
-                    version.release();
+                    pinned.release();
                     release(database);
                 }
             }
