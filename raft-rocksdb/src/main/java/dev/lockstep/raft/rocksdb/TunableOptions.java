@@ -1,18 +1,23 @@
 package dev.lockstep.raft.rocksdb;
 
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeSet;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.DBOptions;
 import org.rocksdb.RocksDB;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The options of RocksDB that an application may set. They are listed one by one, so that an option
  * of a later RocksDB is refused until it is known to be harmless.
  */
 final class TunableOptions {
+    private static final Logger LOG = LoggerFactory.getLogger(RocksSettings.class);
+
     /** An option of the table format, which RocksDB's Java API sets only through a method. */
     static final String BLOCK_SIZE = "block_size";
 
@@ -71,12 +76,18 @@ final class TunableOptions {
         boolean isWellFormed =
                 value.matches(name.equals(BLOCK_SIZE) ? "[1-9][0-9]{2,7}" : "[\\w.:]+")
                         || (name.equals("max_open_files") && value.equals("-1"));
-        if (!isWellFormed || value.contains("Xpress")) { // only Windows could read that compression
+        // Only Windows could read Xpress, and no store opens with the others.
+        boolean isUnusable = value.matches("(?i).*(Xpress|Custom).*|nan.*")
+                || (value.contains("kDisable") && name.startsWith("compression"))
+                || (value.matches("(?i)inf.*") && name.endsWith("multiplier"));
+        if (!isWellFormed || isUnusable) {
             throw invalid(Map.of(name, value));
         }
+        Optional<String> warning = NumericOption.check(name, value);
         RocksDB.loadLibrary();
         database(Map.of(name, value)).close();
         family(Map.of(name, value)).close();
+        warning.ifPresent(text -> LOG.warn("Check the settings of the store: {}", text));
     }
 
     /** Returns RocksDB's defaults with those options that concern the database. */

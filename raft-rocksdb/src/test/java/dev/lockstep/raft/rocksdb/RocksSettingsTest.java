@@ -106,9 +106,57 @@ class RocksSettingsTest {
 
     @ParameterizedTest
     @CsvSource({
+        "write_buffer_size, 1.5G, is read as 1.",
+        "max_compaction_bytes, 2_000_000, is read as 2.",
+        "max_bytes_for_level_base, 3e9, is read as 3.",
+        "max_open_files, 4G, is read as 0.",
+        "periodic_compaction_seconds, 7d, is read as 7.",
+        "stats_dump_period_sec, 1m, is read as 1048576.",
+        "max_bytes_for_level_multiplier, 1K, only in part",
+        "rate_limiter_bytes_per_sec, 1K, under 1 MiB"
+    })
+    void doubtfulValueIsAcceptedWithAWarning(String name, String value, String warning) {
+        assertThat(HASHED.withOption(name, value).options()).containsEntry(name, value);
+        assertThat(NumericOption.check(name, value).orElseThrow()).contains(name + "=" + value, warning);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "write_buffer_size, 64MiB",
+        "write_buffer_size, 64mb",
+        "hard_pending_compaction_bytes_limit, 1T",
+        "max_open_files, -1",
+        "max_open_files, 2147483647",
+        "max_background_jobs, 96",
+        "keep_log_file_num, 1",
+        "periodic_compaction_seconds, 18446744073709551614",
+        "stats_dump_period_sec, 600s",
+        "memtable_prefix_bloom_size_ratio, 0.02",
+        "rate_limiter_bytes_per_sec, 1M",
+        "info_log_level, INFO_LEVEL",
+        "bottommost_compression, kDisableCompressionOption"
+    })
+    void valueThatIsReadAsWrittenHasNoWarning(String name, String value) {
+        assertThat(HASHED.withOption(name, value).options()).containsEntry(name, value);
+        assertThat(NumericOption.check(name, value)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
         "compression, zip",
         "max_open_files, many",
         "block_size, 0",
+        "rate_limiter_bytes_per_sec, 0",
+        "rate_limiter_bytes_per_sec, 0.5G",
+        "rate_limiter_bytes_per_sec, 12.5M",
+        "rate_limiter_bytes_per_sec, 18446744073709551615",
+        "keep_log_file_num, 0",
+        "max_background_jobs, 1G",
+        "max_background_jobs, 2G",
+        "max_bytes_for_level_multiplier, nan",
+        "max_bytes_for_level_multiplier, inf",
+        "compression, kDisableCompressionOption",
+        "bottommost_compression, kCustomCompression80",
         "write_buffer_size, -1",
         "compression, kXpressCompression",
         "compression, kZSTD;compaction_style=kCompactionStyleFIFO"
