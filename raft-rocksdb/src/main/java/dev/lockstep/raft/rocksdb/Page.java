@@ -21,7 +21,11 @@ record Page(List<Row<byte[], byte[]>> rows, boolean endsAtDeletions) {
     static final int MAX_BYTES = 256 << 10;
     static final int ROW_OVERHEAD_BYTES = 32;
 
-    private static final int LONG_RUN = Integer.getInteger("run", 64);
+    /**
+     * Measured against 16, with which a table that had lost 98% of its rows took twice as long to
+     * scan, and against 256, with which a queue with stuck rows took twice as long to poll.
+     */
+    private static final int LONG_RUN = 64;
 
     /** Reads a page. The caller keeps the database and the snapshot open. */
     static Page read(

@@ -29,8 +29,8 @@ final class SkippingSource implements RowSource {
 
     @Override
     public List<Row<byte[], byte[]>> page(KeyRange range, boolean descending, int limit) {
-        KeyRange empty = known.firstWithin(range, descending);
-        if (empty == null || !range.before(empty, descending).isEmpty()) {
+        // New rows split a range into many without deletions, which one iterator crosses fastest.
+        if (limit > 1 || !startsInKnownRange(range, descending)) {
             var rows = stored.pageBeforeDeletions(range, descending, limit);
             if (rows != null) {
                 return rows;
@@ -41,6 +41,11 @@ final class SkippingSource implements RowSource {
         known.add(skipped);
         onSkipped.accept(skipped);
         return rows;
+    }
+
+    private boolean startsInKnownRange(KeyRange range, boolean descending) {
+        KeyRange empty = known.firstWithin(range, descending);
+        return empty != null && range.before(empty, descending).isEmpty();
     }
 
     private List<Row<byte[], byte[]>> pageBetweenKnownRanges(

@@ -66,15 +66,19 @@ class DeletedRowsTest {
     }
 
     @Test
-    void scanOverManyDeletedRowsFlushesThem() throws IOException {
+    void busyQueueNeitherFlushesNorRewritesOtherTables() throws IOException {
         try (var machine = ScriptedMachine.opened(root)) {
-            fillAndDrain(machine, 0, 5_000);
-            assertThat(tableFiles()).isZero();
+            machine.run(tx -> tx.put(QUEUE, -1L, "stuck"));
+            for (int round = 0; round < 3; round++) {
+                for (int poll = 0; poll < 3; poll++) {
+                    machine.run(tx -> tx.put(ScriptedMachine.TEXT, "other", "row"));
+                    fillAndDrain(machine, (3L * round + poll) * 2_000, 2_000);
+                    machine.run(tx -> assertThat(tx.scan(QUEUE)).hasSize(1));
+                }
+                machine.sync();
+            }
 
-            machine.run(tx -> assertThat(tx.scan(QUEUE)).isEmpty());
-
-            fillAndDrain(machine, 0, 1); // the next write of a row starts the flush
-            awaitBackgroundWork().until(() -> tableFiles() > 0);
+            assertThat(tableFiles()).as("one for each sync and column family").isEqualTo(6);
         }
     }
 }
