@@ -1,5 +1,6 @@
 package dev.lockstep.raft.spi;
 
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.Payload;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -27,7 +28,7 @@ import java.util.OptionalLong;
  *
  * <h2>Threads and failures</h2>
  *
- * <p>All methods except {@link #sync} and {@link #storeReport} are called by one thread at a time.
+ * <p>All methods except {@link #sync}, {@link #storeReport} and {@link #storeFindings} are called by one thread at a time.
  * An exception from {@link #open}, {@link #commit}, {@link #sync}, {@link #clear} or {@link
  * #restore} halts the replica, because the store's contents are then unknown. Only {@link
  * #storeReport} is called again before the replica is reopened.
@@ -150,6 +151,17 @@ public interface DurableStateMachine extends StateMachine {
         return this instanceof CheckpointStateMachine files
                 ? new StoreReport(files.checkpointDirectory(), null)
                 : StoreReport.NONE;
+    }
+
+    /**
+     * Returns findings about the data that do not stop the replica, such as rows that cannot be
+     * decoded. The host adds the group's name, and reports them with its own. Called like {@link
+     * #storeReport}. The default has none.
+     *
+     * @since 0.7
+     */
+    default List<HostFinding> storeFindings() {
+        return List.of();
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.spi;
 
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.QuotaUse;
 import java.io.Closeable;
@@ -218,6 +219,15 @@ public abstract class ForwardingStateMachine implements StateMachine, LazyResult
     /** Forwards {@link DurableStateMachine#storeReport}. */
     public StoreReport storeReport() {
         return delegateAs(DurableStateMachine.class).storeReport();
+    }
+
+    /**
+     * Forwards {@link DurableStateMachine#storeFindings}.
+     *
+     * @since 0.7
+     */
+    public List<HostFinding> storeFindings() {
+        return delegateAs(DurableStateMachine.class).storeFindings();
     }
 
     /** Forwards {@link CheckpointStateMachine#checkpointDirectory}. */

@@ -3,6 +3,7 @@ package dev.lockstep.raft.jackson;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import dev.lockstep.raft.spi.RejectedValueException;
 import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
@@ -272,7 +273,7 @@ final class RecordShape extends Shape {
             if (e.getCause() instanceof Error error) {
                 throw error;
             }
-            throw new IllegalArgumentException(
+            throw new RejectedValueException(
                     "the constructor of " + type.getName() + " threw " + e.getCause(),
                     e.getCause());
         } catch (ReflectiveOperationException e) {

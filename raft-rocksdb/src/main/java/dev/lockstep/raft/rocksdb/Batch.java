@@ -1,5 +1,6 @@
 package dev.lockstep.raft.rocksdb;
 
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.spi.Note;
 import java.io.IOException;
 import java.util.Arrays;
@@ -31,7 +32,7 @@ final class Batch implements RowSource {
     private @Nullable RowHashCache recentHashes;
 
     /** Null unless the database has passed its check. */
-    private @Nullable CheckedTables checked;
+    private volatile @Nullable CheckedTables checked;
 
     // A write needs the old value for the hash, and usually follows a read of the same key.
     private byte @Nullable [] lastKey;
@@ -97,10 +98,28 @@ final class Batch implements RowSource {
     }
 
     void check(DeclaredTables tables) throws IOException {
-        CheckedTables passed = CheckedTables.check(database, tables);
+        CheckedTables passed = CheckedTables.check(database, stored, tables);
         if (changes.isEmpty()) { // the check does not see uncommitted rows
             checked = passed;
         }
+    }
+
+    /** Records which rows this release reads, for the next one that opens these files. */
+    void saveSamples() {
+        try {
+            if (checked != null) {
+                checked.saveSamples(database, stored);
+            }
+        } catch (IOException | RuntimeException ignored) {
+            // The disk is full or damaged, or a close has overlapped a command. The earlier
+            // records are still true.
+        }
+    }
+
+    /** Returns the rows that are known to be unreadable. Thread-safe. */
+    List<HostFinding> findings() {
+        CheckedTables tables = checked;
+        return tables == null ? List.of() : tables.findings();
     }
 
     /**
@@ -140,7 +159,7 @@ final class Batch implements RowSource {
     void commit(List<Note> notes) throws IOException {
         database.write(changes, notes, hash(), checked == null ? null : checked.unsaved());
         if (checked != null) {
-            checked.unsaved().clear();
+            checked.onCommit(changes);
         }
         if (rowCache != null) {
             for (var change : changes.entrySet()) {

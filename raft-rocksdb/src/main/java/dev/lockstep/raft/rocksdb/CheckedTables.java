@@ -1,5 +1,6 @@
 package dev.lockstep.raft.rocksdb;
 
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.rocksdb.TableRecord.Coverage;
 import java.io.IOException;
 import java.util.HashMap;
@@ -18,16 +19,17 @@ final class CheckedTables {
     private static final String ANY_TABLE = "";
 
     private final DeclaredTables declared;
-    private final Map<String, Coverage> coverage = new HashMap<>();
+    private final UnreadableRows unreadable;
+    private final Map<String, TableRecorder> recorders = new HashMap<>();
 
     /** The records for the next commit. An empty value is a deletion. */
     private final Map<String, Optional<String>> unsaved = new HashMap<>();
 
-    /** The declared tables that have decoded a row which they encoded. */
-    private final Set<Table<?, ?>> proven = new HashSet<>();
+    private boolean hasChangedSinceSample;
 
-    private CheckedTables(DeclaredTables declared) {
+    private CheckedTables(DeclaredTables declared, UnreadableRows unreadable) {
         this.declared = declared;
+        this.unreadable = unreadable;
     }
 
     /** Returns the records that an imported database starts with. */
@@ -37,44 +39,54 @@ final class CheckedTables {
     }
 
     /** Checks every declared table, and throws if this release cannot read one. */
-    static CheckedTables check(Database database, DeclaredTables declared) throws IOException {
+    static CheckedTables check(Database database, RowSource rows, DeclaredTables declared) throws IOException {
         Map<String, String> stored = database.tableRecords();
         Map<String, String> valid = database.areTableRecordsCurrent() ? stored : Map.of();
-        CheckedTables checked = new CheckedTables(declared);
+        CheckedTables checked = new CheckedTables(declared, new UnreadableRows(declared, database.path()));
         // Writes to a table that is no longer declared would outdate its record.
         stored.keySet().forEach(name -> checked.unsaved.put(name, Optional.empty()));
         for (String name : declared.names()) {
             String text = valid.getOrDefault(name, valid.get(ANY_TABLE));
             TableRecord known = text == null ? null : TableRecord.decode(text);
-            checked.record(name, new TableCheck(database, declared, name).run(known));
+            TableCheck check = new TableCheck(database.path(), rows, declared, name, known, RowEvidence.read(name, valid));
+            checked.recorders.put(
+                    name, new TableRecorder(name, declared.named(name), checked.unsaved, checked.unreadable, check.run()));
         }
         return checked;
     }
 
-    private void record(String name, Coverage known) {
-        coverage.put(name, known);
-        unsaved.put(name, Optional.of(TableRecord.of(known, declared.named(name)).encode()));
+    void onPut(Table<?, ?> table, byte[] key, byte[] value) {
+        TableRecorder recorder = recorders.get(table.isRaw() ? declared.nameOf(key) : table.name());
+        if (recorder == null) {
+            return;
+        }
+        if (declared.contains(table)) {
+            recorder.onPut(key, value);
+        } else {
+            recorder.onUndeclaredPut(key, value);
+        }
     }
 
-    /**
-     * Keeps a later check from blaming a release for a row that was never readable: one from a
-     * codec that only encodes, from {@link Table#RAW}, or from an undeclared table of the same
-     * name.
-     */
-    void onPut(Table<?, ?> table, byte[] key, byte[] value) {
-        if (proven.contains(table)) {
-            return;
+    /** Notes that the changes have been written, together with the unsaved records. */
+    void onCommit(Map<byte[], Optional<byte[]>> changes) {
+        unsaved.clear();
+        unreadable.onCommit(changes);
+        hasChangedSinceSample |= !changes.isEmpty();
+    }
+
+    /** Decodes the rows that the next check will sample, and stores the outcomes at once. */
+    void saveSamples(Database database, RowSource rows) throws IOException {
+        if (hasChangedSinceSample && !recorders.isEmpty()) {
+            recorders.values().forEach(recorder -> recorder.sample(rows));
+            database.writeTableRecords(unsaved);
+            unsaved.clear();
+            hasChangedSinceSample = false;
         }
-        String name = table.isRaw() ? declared.nameOf(key) : table.name();
-        if (name == null || coverage.getOrDefault(name, Coverage.SOME) == Coverage.SOME) {
-            return;
-        }
-        List<Table<?, ?>> readers = declared.named(name);
-        if (RowFailure.of(readers, new Row<>(key, value)) != null) {
-            record(name, Coverage.SOME);
-        } else if (declared.contains(table)) {
-            proven.add(table);
-        }
+    }
+
+    /** Returns the rows that are known to be unreadable. Thread-safe. */
+    List<HostFinding> findings() {
+        return unreadable.findings();
     }
 
     Map<String, Optional<String>> unsaved() {

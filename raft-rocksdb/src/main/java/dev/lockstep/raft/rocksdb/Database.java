@@ -39,7 +39,7 @@ import org.rocksdb.WriteBatch;
  *
  * <p>The default column family has the application's rows. The family {@code lockstep} has the
  * notes under their 8-byte big-endian keys, and the state's hash under {@code hash}. It also has
- * each {@link TableRecord} under {@code table-record/NAME}, and under {@code recorded-hash} the
+ * each {@link TableRecord} and {@link RowEvidence} under {@code table-record/NAME}, and under {@code recorded-hash} the
  * hash of the rows that those records cover. Lockstep 0.5 writes rows without either, which makes
  * the two hashes differ. {@link #sync} uses {@code flush-mark}. Only the key of a note may have 8
  * bytes.
@@ -223,6 +223,16 @@ final class Database {
             // The files are busy, the disk is full or the database is closed. A later call tries
             // again. Corruption has been recorded.
         }
+    }
+
+    void writeTableRecords(Map<String, Optional<String>> records) throws IOException {
+        run(
+                () -> {
+                    try (WriteBatch batch = new WriteBatch()) {
+                        putRecords(batch, records);
+                        writer.write(batch);
+                    }
+                });
     }
 
     private void putRecords(WriteBatch batch, Map<String, Optional<String>> records)

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.rocksdb;
 
+import dev.lockstep.raft.spi.RejectedValueException;
 import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
@@ -153,7 +154,7 @@ abstract sealed class KeyComponent {
             if (cause instanceof Error error) {
                 throw error;
             }
-            return new IllegalArgumentException(path + " threw " + cause, cause);
+            return new RejectedValueException(path + " threw " + cause, cause);
         }
 
         @Override

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.rocksdb;
 
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.TypedStateMachine;
@@ -192,8 +193,10 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
     }
 
     /**
-     * Returns the running hash of all stored keys and values. Override it to return an empty value
-     * while the releases in a group encode rows differently.
+     * Returns the running hash of all stored keys and values. Replicas must store the same bytes,
+     * so let a command switch to a new encoding once every host reads it. Suspending the hash for a
+     * deploy instead leaves the replicas different for good. See "Changing an effect or an
+     * encoding" in the manual.
      */
     @Override
     public OptionalLong stateHash() {
@@ -240,6 +243,16 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
         return store.report();
     }
 
+    /**
+     * Returns the rows of {@linkplain #declaredTables declared tables} that are known to be unreadable.
+     *
+     * @since 0.7
+     */
+    @Override
+    public List<HostFinding> storeFindings() {
+        return store.findings();
+    }
+
     @Override
     public final List<Note> open() throws IOException {
         return store.open();
@@ -252,7 +265,7 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
 
     /**
      * Decodes a sample of each {@linkplain #declaredTables declared table}, and every row of a
-     * table whose codecs report an incompatible change as a {@link DescribedFormat}.
+     * table whose codecs report an incompatible change as a {@link DescribedFormat}. A row that the previous release did not read either is only a {@linkplain #storeFindings finding}.
      *
      * @since 0.6
      */
@@ -312,6 +325,7 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
 
     @Override
     public final void checkpoint(Path target) throws IOException {
+        store.batch().saveSamples();
         store.batch().database().checkpoint(target);
     }
 

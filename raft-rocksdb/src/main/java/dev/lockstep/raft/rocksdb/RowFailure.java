@@ -1,6 +1,10 @@
 package dev.lockstep.raft.rocksdb;
 
+import dev.lockstep.raft.spi.RejectedValueException;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +36,17 @@ record RowFailure(Row<byte[], byte[]> row, boolean inKey, Throwable cause) {
     boolean mayBeOneWay() {
         return (inKey && !(cause instanceof KeyCodec.UnreadableKeyException))
                 || cause instanceof UnsupportedOperationException;
+    }
+
+    /** Returns whether the row has the codec's format, so that no change of format explains it. */
+    boolean isRejectedValue() {
+        Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+        for (Throwable each = cause; each != null && seen.add(each); each = each.getCause()) {
+            if (each instanceof RejectedValueException) {
+                return true;
+            }
+        }
+        return false;
     }
 
     String describe(DeclaredTables tables) {

@@ -7,6 +7,8 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * A bounded choice of a range's rows: the first ones, the last, and some in between. Those are
@@ -18,11 +20,11 @@ import java.util.Queue;
  * @param isComplete whether the range has no other rows
  */
 record RowSample(List<Row<byte[], byte[]>> rows, boolean isComplete) {
-    private static final int FIRST_ROWS = 256;
+    static final int FIRST_ROWS = 256;
     private static final int BISECTIONS = 31;
 
     /** Bounds the first rows, and again the others. */
-    private static final int MAX_BYTES = 256 << 10;
+    static final int MAX_BYTES = 256 << 10;
 
     static RowSample of(RowSource source, KeyRange range) {
         List<Row<byte[], byte[]>> rows = new ArrayList<>();
@@ -56,6 +58,22 @@ record RowSample(List<Row<byte[], byte[]>> rows, boolean isComplete) {
             }
         }
         return new RowSample(rows, gaps.isEmpty());
+    }
+
+    /** Adds the rows with these keys that exist and are not in the sample yet. */
+    RowSample withRowsOf(RowSource source, List<byte[]> keys) {
+        List<Row<byte[], byte[]>> all = new ArrayList<>(rows);
+        Set<byte[]> seen = new TreeSet<>(Arrays::compareUnsigned);
+        rows.forEach(row -> seen.add(row.key()));
+        long bytes = 0;
+        for (byte[] key : keys) {
+            byte[] value = bytes < MAX_BYTES && seen.add(key) ? source.get(key) : null;
+            if (value != null) {
+                all.add(new Row<>(key, value));
+                bytes += key.length + value.length;
+            }
+        }
+        return new RowSample(all, isComplete);
     }
 
     private static long size(Row<byte[], byte[]> row) {

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.rocksdb;
 
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.StoreReport;
@@ -219,6 +220,11 @@ final class Store {
                 : new StoreReport(database.path(), database.corruption());
     }
 
+    List<HostFinding> findings() {
+        Batch current = batch;
+        return current == null ? List.of() : current.findings();
+    }
+
     /** Verifies a file of a checkpoint. */
     void verify(Path file) throws IOException {
         try {
@@ -234,6 +240,10 @@ final class Store {
 
     synchronized void close() {
         closed = true;
+        Batch last = batch;
+        if (last != null) {
+ last.saveSamples();
+}
         closeDatabases();
         deletions.join();
     }

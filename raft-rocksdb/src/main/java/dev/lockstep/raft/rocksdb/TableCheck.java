@@ -1,12 +1,16 @@
 package dev.lockstep.raft.rocksdb;
 
 import dev.lockstep.raft.rocksdb.TableRecord.Coverage;
+import dev.lockstep.raft.spi.DescribedFormat;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
+import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -14,86 +18,94 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides whether this release reads the rows of one table. A large store cannot be decoded at
  * every start, so the check decodes a sample, and every row only if the codecs have changed since
- * the table's record. An application may always have lived with rows that it cannot decode, so the
- * less the record knows, the more rows must fail.
+ * the table's record.
+ *
+ * <p>A halt helps only if there is a release to return to. So a row counts against this release
+ * only if the previous one decoded it, or never tried and had another format.
  */
 final class TableCheck {
     private static final Logger LOG = LoggerFactory.getLogger(RocksStateMachine.class);
 
     /**
-     * One failure in this many sampled rows is more than an earlier clean sample overlooks. For
-     * comparison, 300 independent rows would show a rate of 1/100 in 19 of 20 samples.
+     * A table with rows of unknown origin may hold obsolete ones that no command reads, so a release
+     * may lose fewer than one sampled row in this many.
      */
-    private static final int OVERLOOKED_ONE_IN = 10;
+    private static final int TOLERATED_ONE_IN = 10;
 
-    private final Database database;
+    /**
+     * The result of a check that passed.
+     *
+     * @param coverage how many rows this release is known to read, apart from the failures
+     * @param outcomes the {@link RowEvidence} of the sample
+     */
+    record Result(Coverage coverage, String outcomes, List<RowFailure> failures) {}
+
+    private final Path directory;
+    private final RowSource stored;
     private final DeclaredTables declared;
     private final String name;
     private final List<Table<?, ?>> tables;
     private final KeyRange range;
+    private final @Nullable TableRecord record;
+    private final RowEvidence evidence;
+    private final boolean hasChangedFormat;
+    private final List<RowFailure> failures = new ArrayList<>();
 
-    TableCheck(Database database, DeclaredTables declared, String name) {
-        this.database = database;
+    /** Prepares the check. The record is null if nothing is known about the rows. */
+    TableCheck(Path directory, RowSource stored, DeclaredTables declared, String name, @Nullable TableRecord record, RowEvidence evidence) {
+        this.directory = directory;
+        this.stored = stored;
         this.declared = declared;
         this.name = name;
         this.tables = declared.named(name);
         this.range = tables.get(0).range(null, null);
+        this.record = record;
+        this.evidence = evidence;
+        this.hasChangedFormat = record != null && record.mayBeUnreadableBy(tables);
     }
 
-    /**
-     * Returns how many rows this release is known to read.
-     *
-     * @param record null if nothing is known about the rows
-     * @throws IOException if the replica must halt
-     */
-    Coverage run(@Nullable TableRecord record) throws IOException {
+    /** Runs the check, and throws if the replica must halt. */
+    Result run() throws IOException {
         try {
-            return check(record);
+            return check();
         } catch (UncheckedIOException e) {
             // No release is at fault. The replica halts if a command needs the corrupt rows.
-            LOG.warn("Cannot read the table '{}' in {} to check it", name, database.path(), e);
-            return Coverage.SOME;
+            LOG.warn("Cannot read the table '{}' in {} to check it", name, directory, e);
+            return new Result(Coverage.SOME, "", List.of());
         }
     }
 
-    private Coverage check(@Nullable TableRecord record) throws IOException {
-        RowSample sample = RowSample.of(database.latest(), range);
+    private Result check() throws IOException {
+        RowSample sample = RowSample.of(stored, range).withRowsOf(stored, evidence.keys());
         if (record != null && !sample.rows().isEmpty()) {
             refuseMovedKeys(record);
         }
-        List<RowFailure> failures = new ArrayList<>();
+        StringJoiner outcomes = new StringJoiner(" ");
         for (Row<byte[], byte[]> row : sample.rows()) {
             RowFailure failure = decode(row);
+            outcomes.add(RowEvidence.outcome(row, failure == null));
             if (failure != null) {
                 failures.add(failure);
             }
         }
-        if (!failures.isEmpty()) {
-            if (mustHalt(record, failures, sample.rows().size())) {
-                throw unreadable(failures.get(0));
-            }
-            LOG.warn(
-                    "{} of {} sampled rows of the table '{}' in {} are unreadable: {}. The replica"
-                            + " continues, because they may have been so before. If this release"
-                            + " changed the table's types, roll it back",
-                    failures.size(),
-                    sample.rows().size(),
-                    name,
-                    database.path(),
-                    failures.get(0).describe(declared));
-            return Coverage.SOME;
+        Coverage earlier =
+                record == null ? null : Objects.requireNonNullElse(evidence.coverage(), record.coverage());
+        if (!failures.isEmpty() && mustHalt(earlier, sample.rows().size())) {
+            throw unreadable(failures.stream().filter(this::isNew).findFirst().orElse(failures.get(0)));
         }
-        if (sample.isComplete()) {
-            return Coverage.ALL;
-        }
-        if (record == null || record.coverage() == Coverage.IMPORTED) {
+        Coverage coverage = sample.isComplete() ? Coverage.ALL : checkOtherRows(earlier);
+        return new Result(coverage, outcomes.toString(), failures);
+    }
+
+    private Coverage checkOtherRows(@Nullable Coverage earlier) throws IOException {
+        if (earlier == null || earlier == Coverage.IMPORTED) {
             return Coverage.SAMPLE;
         }
-        if (record.coverage() != Coverage.SOME && record.mayBeUnreadableBy(tables)) {
+        if (earlier != Coverage.SOME && hasChangedFormat) {
             decodeAll();
             return Coverage.ALL;
         }
-        return record.coverage();
+        return earlier;
     }
 
     /** Keys whose components or constants have moved may decode, but as other keys. */
@@ -117,37 +129,54 @@ final class TableCheck {
         }
     }
 
-    private boolean mustHalt(@Nullable TableRecord record, List<RowFailure> failures, int sampled) {
+    /** Returns whether the previous release read the row, as far as can be known. */
+    private boolean isNew(RowFailure failure) {
+        return evidence.wasDecoded(failure.row(), hasChangedFormat && !failure.isRejectedValue());
+    }
+
+    private boolean mustHalt(@Nullable Coverage earlier, int sampled) {
         boolean noneDecodes =
                 failures.size() == sampled && failures.stream().noneMatch(RowFailure::mayBeOneWay);
-        if (record == null) {
-            return noneDecodes;
+        // Lockstep 0.5 and 0.6 left no evidence, but a whole large table was hardly unreadable.
+        boolean losesLargeTable = noneDecodes && evidence.coverage() == null && sampled >= RowSample.FIRST_ROWS;
+        if (earlier == null) {
+            return noneDecodes
+                    && failures.stream().noneMatch(RowFailure::isRejectedValue)
+                    && (losesLargeTable || failures.stream().allMatch(this::hasDescribedCodec));
         }
-        return switch (record.coverage()) {
-            case ALL ->
-                    record.mayBeUnreadableBy(tables)
-                            || failures.size() == sampled
-                            || !failures.stream().allMatch(RowFailure::mayBeOneWay);
-            case SAMPLE ->
-                    failures.stream().filter(each -> !each.mayBeOneWay()).count()
-                                            * OVERLOOKED_ONE_IN
-                                    >= sampled
-                            || record.mayBeUnreadableBy(tables);
-            case SOME -> noneDecodes && record.mayBeUnreadableBy(tables);
+        long newFailures = failures.stream().filter(this::isNew).count();
+        long lostRows =
+                failures.stream()
+                        .filter(each -> !each.mayBeOneWay() && evidence.wasDecoded(each.row(), false))
+                        .count();
+        boolean formatFails = hasChangedFormat && newFailures > 0;
+        return switch (earlier) {
+            case ALL -> formatFails || losesLargeTable || lostRows > 0 || newFailures == sampled;
+            case SAMPLE -> formatFails || losesLargeTable || lostRows * TOLERATED_ONE_IN >= sampled;
+            case SOME -> (formatFails && noneDecodes) || lostRows * TOLERATED_ONE_IN >= sampled;
             case IMPORTED -> false;
         };
+    }
+
+    /** Returns whether the codec reads all that it writes, unless it reports a rejected value. */
+    private boolean hasDescribedCodec(RowFailure failure) {
+        return tables.stream()
+                .allMatch(table -> (failure.inKey() ? table.keys() : table.values()) instanceof DescribedFormat);
     }
 
     private void decodeAll() throws IOException {
         LOG.info(
                 "Decoding every row of the table '{}' in {}, because its types have changed",
                 name,
-                database.path());
-        Scan scan = new Scan(database.latest(), Collections.emptyNavigableMap(), range, false);
+                directory);
+        Scan scan = new Scan(stored, Collections.emptyNavigableMap(), range, false);
         for (var row = scan.next(); row != null; row = scan.next()) {
             RowFailure failure = decode(row);
-            if (failure != null) {
+            if (failure != null && isNew(failure)) {
                 throw unreadable(failure);
+            }
+            if (failure != null && failures.size() < UnreadableRows.MAX_ROWS) {
+                failures.add(failure);
             }
         }
     }

@@ -98,6 +98,19 @@ class UnreadableRowsTest {
         assertRecovers();
     }
 
+    @Test
+    void rowThatWasNeverReadableIsAFindingAfterEveryRestart() {
+        group("n3").typed(CODECS).propose("gold").join();
+        for (int start = 0; start < 2; start++) {
+            restart("free", "paid");
+            group("n3").awaitReady().join();
+            assertThat(cluster.host("n3").findings())
+                    .filteredOn(finding -> finding.message().contains("plans[gold]"))
+                    .singleElement()
+                    .satisfies(finding -> assertThat(finding.group()).isEqualTo("g"));
+        }
+    }
+
     private void assertHalts(String where) {
         cluster.waitUntil("n3 halts", () -> group("n3").status().fault() != null);
         Fault fault = group("n3").status().fault();

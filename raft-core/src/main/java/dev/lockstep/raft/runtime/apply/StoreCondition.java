@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.queue.ApplyQueue;
 import dev.lockstep.raft.spi.DurableStateMachine;
@@ -9,6 +10,7 @@ import dev.lockstep.raft.spi.StoreFullException;
 import dev.lockstep.raft.spi.StoreReport;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -106,6 +108,16 @@ public final class StoreCondition {
             changed.run();
         }
         return report;
+    }
+
+    /** Asks the state machine for its findings. */
+    public List<HostFinding> findings() {
+        try {
+            return List.copyOf(machine.storeFindings());
+        } catch (Throwable e) { // as with a query, no state has changed
+            JvmErrors.rethrowOutOfMemory(e);
+            return List.of();
+        }
     }
 
     /** Returns the corruption that explains a failed call, or null. */

@@ -40,10 +40,12 @@ public final class StoreCheck {
     public List<HostFinding> run() {
         Map<String, Path> found = new TreeMap<>();
         Map<String, String> corrupt = new TreeMap<>();
+        List<HostFinding> findings = new ArrayList<>();
         groups.get()
                 .forEach(
                         (name, view) -> {
                             StoreReport report = view.storeReport();
+view.storeFindings().forEach(each -> findings.add(inGroup(name, each)));
                             if (report.directory() != null) {
                                 found.put(name, report.directory());
                             }
@@ -52,7 +54,6 @@ public final class StoreCheck {
                             }
                         });
         directories = found;
-        List<HostFinding> findings = new ArrayList<>();
         if (!corrupt.isEmpty()) {
             findings.add(
                     FaultCheck.finding(
@@ -68,6 +69,11 @@ public final class StoreCheck {
             findings.addAll(VolumeCheck.failure(e));
         }
         return findings;
+    }
+
+    private static HostFinding inGroup(String name, HostFinding finding) {
+        return new HostFinding(finding.check(), finding.severity(), finding.code(), name,
+                Phrases.groups(List.of(name)) + ": " + finding.message(), finding.remedy());
     }
 
     private List<HostFinding> sample() throws Exception {

@@ -5,6 +5,7 @@ import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.QuotaUse;
@@ -14,6 +15,7 @@ import dev.lockstep.raft.runtime.time.LogClock;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.StoreReport;
 import java.util.Collections;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -57,6 +59,7 @@ public final class GroupView {
     private volatile boolean waitsForStore;
     private volatile boolean hasCorruptStore;
     private volatile @Nullable Supplier<StoreReport> storeReport;
+    private volatile Supplier<List<HostFinding>> storeFindings = List::of;
     private volatile @Nullable Fault lastFault;
     private volatile long uncommittedBytes;
     private volatile long unappliedBytes;
@@ -186,6 +189,16 @@ public final class GroupView {
 
     public void storeReport(@Nullable Supplier<StoreReport> source) {
         storeReport = source;
+        storeFindings = List::of;
+    }
+
+    /** Asks a durable state machine for its findings, until the source of reports changes. */
+    public List<HostFinding> storeFindings() {
+        return storeFindings.get();
+    }
+
+    public void storeFindings(Supplier<List<HostFinding>> source) {
+        storeFindings = source;
     }
 
     /** Returns whether a full disk has left the replica without entries that reads need. */
@@ -394,7 +407,7 @@ public final class GroupView {
         diskFull = null;
         storeFull(null, false);
         hasCorruptStore = false;
-        storeReport = null;
+        storeReport(null);
         noLeaderCause = null;
         failedSnapshot = null;
         stateDifference = null;

@@ -32,6 +32,7 @@ final class ReplicaStore {
                         context.coreLoop().threadSafeTimer,
                         () -> context.turn().post(this::publish));
         context.view().storeReport(condition::report);
+        context.view().storeFindings(condition::findings);
     }
 
     private void publish() {
