@@ -28,10 +28,10 @@ import java.util.OptionalLong;
  *
  * <h2>Threads and failures</h2>
  *
- * <p>All methods except {@link #sync}, {@link #storeReport} and {@link #storeFindings} are called by one thread at a time.
- * An exception from {@link #open}, {@link #commit}, {@link #sync}, {@link #clear} or {@link
- * #restore} halts the replica, because the store's contents are then unknown. Only {@link
- * #storeReport} is called again before the replica is reopened.
+ * <p>All methods except {@link #sync}, {@link #storeReport} and {@link #storeFindings} are called
+ * by one thread at a time. An exception from {@link #open}, {@link #commit}, {@link #sync}, {@link
+ * #clear} or {@link #restore} halts the replica, because the store's contents are then unknown.
+ * Only {@link #storeReport} is called again before the replica is reopened.
  *
  * <p>A {@link StoreFullException} from one of these methods does not halt the replica. The call is
  * repeated until it succeeds or the replica closes. A commit is repeated with the same notes, and

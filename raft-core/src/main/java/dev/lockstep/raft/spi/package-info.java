@@ -33,7 +33,8 @@
  * <ul>
  *   <li>By applications: {@link Command}, {@link EventSink}, {@link ScheduledCommand}, {@link
  *       ReadLevel}, {@link Peers}, {@link Note}, {@link FileSnapshot}, {@link StoreReport}, {@link
- *       StoreFullException}, {@link FormatChange}, {@link RejectedValueException}, {@link ResourceUse}.
+ *       StoreFullException}, {@link FormatChange}, {@link RejectedValueException}, {@link
+ *       ResourceUse}.
  *   <li>By storage plug-ins: {@link ReplicaWrite}, {@link StoredReplica}, {@link HostIdentity},
  *       {@link SnapshotReader}, {@link SnapshotWriter}, {@link SnapshotSection}, {@link
  *       Directories}, {@link PrivateFiles}.

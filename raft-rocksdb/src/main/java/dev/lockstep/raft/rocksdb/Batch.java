@@ -46,7 +46,7 @@ final class Batch implements RowSource {
     Batch(Database database, RocksSettings settings) throws IOException {
         this.database = database;
         this.deletedRows = new DeletedRows(database);
- this.stored = deletedRows.latest();
+        this.stored = deletedRows.latest();
         this.hashesRows = settings.hashesRows();
         this.rowCache = settings.memory().rowCache();
         this.cacheOwner = rowCache == null ? 0 : rowCache.newOwner();

@@ -4,11 +4,9 @@ import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.rocksdb.TableRecord.Coverage;
 import java.io.IOException;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * The records of a database whose tables have passed their check. They are stored by the next
@@ -39,18 +37,33 @@ final class CheckedTables {
     }
 
     /** Checks every declared table, and throws if this release cannot read one. */
-    static CheckedTables check(Database database, RowSource rows, DeclaredTables declared) throws IOException {
+    static CheckedTables check(Database database, RowSource rows, DeclaredTables declared)
+            throws IOException {
         Map<String, String> stored = database.tableRecords();
         Map<String, String> valid = database.areTableRecordsCurrent() ? stored : Map.of();
-        CheckedTables checked = new CheckedTables(declared, new UnreadableRows(declared, database.path()));
+        CheckedTables checked =
+                new CheckedTables(declared, new UnreadableRows(declared, database.path()));
         // Writes to a table that is no longer declared would outdate its record.
         stored.keySet().forEach(name -> checked.unsaved.put(name, Optional.empty()));
         for (String name : declared.names()) {
             String text = valid.getOrDefault(name, valid.get(ANY_TABLE));
             TableRecord known = text == null ? null : TableRecord.decode(text);
-            TableCheck check = new TableCheck(database.path(), rows, declared, name, known, RowEvidence.read(name, valid));
+            TableCheck check =
+                    new TableCheck(
+                            database.path(),
+                            rows,
+                            declared,
+                            name,
+                            known,
+                            RowEvidence.read(name, valid));
             checked.recorders.put(
-                    name, new TableRecorder(name, declared.named(name), checked.unsaved, checked.unreadable, check.run()));
+                    name,
+                    new TableRecorder(
+                            name,
+                            declared.named(name),
+                            checked.unsaved,
+                            checked.unreadable,
+                            check.run()));
         }
         return checked;
     }

@@ -28,7 +28,6 @@ import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
-import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
@@ -39,10 +38,10 @@ import org.rocksdb.WriteBatch;
  *
  * <p>The default column family has the application's rows. The family {@code lockstep} has the
  * notes under their 8-byte big-endian keys, and the state's hash under {@code hash}. It also has
- * each {@link TableRecord} and {@link RowEvidence} under {@code table-record/NAME}, and under {@code recorded-hash} the
- * hash of the rows that those records cover. Lockstep 0.5 writes rows without either, which makes
- * the two hashes differ. {@link #sync} uses {@code flush-mark}. Only the key of a note may have 8
- * bytes.
+ * each {@link TableRecord} and {@link RowEvidence} under {@code table-record/NAME}, and under
+ * {@code recorded-hash} the hash of the rows that those records cover. Lockstep 0.5 writes rows
+ * without either, which makes the two hashes differ. {@link #sync} uses {@code flush-mark}. Only
+ * the key of a note may have 8 bytes.
  */
 final class Database {
     private static final byte[] METADATA = "lockstep".getBytes(StandardCharsets.UTF_8);
@@ -405,8 +404,11 @@ final class Database {
             return read(range, descending, limit, false).rows();
         }
 
-        /** Returns a page that ends before a long run of deleted rows, or null if one comes first. */
-        @Nullable List<Row<byte[], byte[]>> pageBeforeDeletions(KeyRange range, boolean descending, int limit) {
+        /**
+         * Returns a page that ends before a long run of deleted rows, or null if one comes first.
+         */
+        @Nullable List<Row<byte[], byte[]>> pageBeforeDeletions(
+                KeyRange range, boolean descending, int limit) {
             Page page = read(range, descending, limit, true);
             return page.endsAtDeletions() && page.rows().isEmpty() ? null : page.rows();
         }
@@ -414,7 +416,15 @@ final class Database {
         private Page read(KeyRange range, boolean descending, int limit, boolean stopsAtDeletions) {
             return range.isEmpty()
                     ? Page.EMPTY
-                    : unchecked(() -> Page.read(db, snapshot, range, descending, limit, stopsAtDeletions));
+                    : unchecked(
+                            () ->
+                                    Page.read(
+                                            db,
+                                            snapshot,
+                                            range,
+                                            descending,
+                                            limit,
+                                            stopsAtDeletions));
         }
 
         /** Must not run concurrently with reads of this version, or before them. */

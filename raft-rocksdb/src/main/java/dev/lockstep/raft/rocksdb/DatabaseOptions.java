@@ -1,7 +1,6 @@
 package dev.lockstep.raft.rocksdb;
 
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.rocksdb.BlockBasedTableConfig;
@@ -10,8 +9,6 @@ import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.DBOptions;
 import org.rocksdb.DataBlockIndexType;
 import org.rocksdb.IndexType;
-import org.rocksdb.Options;
-import org.rocksdb.TablePropertiesCollectorFactory;
 import org.rocksdb.WriteOptions;
 
 /** The native options of one database, which must outlive it. */
@@ -77,7 +74,8 @@ final class DatabaseOptions implements AutoCloseable {
         return tuning;
     }
 
-    private static ColumnFamilyOptions family(Map<String, String> tuning, BlockBasedTableConfig tables) {
+    private static ColumnFamilyOptions family(
+            Map<String, String> tuning, BlockBasedTableConfig tables) {
         return TunableOptions.family(tuning)
                 .setTableFormatConfig(tables)
                 .setMemtableWholeKeyFiltering(true)

@@ -38,9 +38,7 @@ record KeyRange(byte[] from, byte @Nullable [] to) {
 
     /** Returns the part that a scan has yet to visit after a key. */
     KeyRange after(byte[] key, boolean descending) {
-        return descending
-                ? new KeyRange(from, key)
-                : new KeyRange(successor(key), to);
+        return descending ? new KeyRange(from, key) : new KeyRange(successor(key), to);
     }
 
     /** Returns the part that a scan visits before it reaches a range within this one. */

@@ -68,7 +68,8 @@ final class NumericOption {
         boolean isSeconds = SECONDS.contains(name);
         boolean isMisread =
                 written.bitLength() > (isInt ? Integer.SIZE - 1 : Long.SIZE)
-                        || !(unit + parts.group(3)).matches(isSeconds ? "k?|s|\\.0*" : "([kmgt]i?)?b?|\\.0*");
+                        || !(unit + parts.group(3))
+                                .matches(isSeconds ? "k?|s|\\.0*" : "([kmgt]i?)?b?|\\.0*");
         String advice =
                 isSeconds
                         ? "Write a whole number of seconds"
@@ -79,10 +80,15 @@ final class NumericOption {
         Optional<String> unmet = unmetRequirement(name, read);
         if (unmet.isPresent()) {
             throw new IllegalArgumentException(
-                    option + " cannot work: " + unmet.get() + misreading.map(text -> ". It " + text).orElse(""));
+                    option
+                            + " cannot work: "
+                            + unmet.get()
+                            + misreading.map(text -> ". It " + text).orElse(""));
         }
         if (!isMisread && name.equals(RATE_LIMIT) && read < LOW_RATE_BYTES) {
-            return Optional.of(option + " is under 1 MiB per second, so writes and snapshots may stall for minutes");
+            return Optional.of(
+                    option
+                            + " is under 1 MiB per second, so writes and snapshots may stall for minutes");
         }
         return misreading.map(text -> option + " " + text);
     }
@@ -90,10 +96,14 @@ final class NumericOption {
     private static Optional<String> unmetRequirement(String name, long value) {
         return switch (name) {
             case RATE_LIMIT ->
-                    unless(value >= MIN_RATE_BYTES, "it must be at least 1K. For no limit, omit the option");
+                    unless(
+                            value >= MIN_RATE_BYTES,
+                            "it must be at least 1K. For no limit, omit the option");
             case "keep_log_file_num" -> unless(value != 0, "it must be at least 1");
             case "max_background_jobs" ->
-                    unless(value > Integer.MIN_VALUE && value <= MAX_JOBS, "each job needs a thread");
+                    unless(
+                            value > Integer.MIN_VALUE && value <= MAX_JOBS,
+                            "each job needs a thread");
             default -> Optional.empty();
         };
     }

@@ -50,10 +50,11 @@ public final class RocksSettings {
      * withOption("compression", "kZSTD")}. Only options for tuning are accepted: none that could
      * lose or reorder rows, move files, or keep another host from reading them.
      *
-     * <p>A size is a whole number with an optional K, M, G or T. RocksDB ignores what follows, and so reads {@code 1.5G} as 1. Such a value logs a warning.
+     * <p>A size is a whole number with an optional K, M, G or T. RocksDB ignores what follows, and
+     * so reads {@code 1.5G} as 1. Such a value logs a warning.
      *
-     * @throws IllegalArgumentException if the option is not accepted, or no store can work with the value. The
-     *     message lists the accepted options
+     * @throws IllegalArgumentException if the option is not accepted, or no store can work with the
+     *     value. The message lists the accepted options
      */
     public RocksSettings withOption(String name, String value) {
         TunableOptions.check(name, value);

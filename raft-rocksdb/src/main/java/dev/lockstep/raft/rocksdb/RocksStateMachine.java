@@ -244,7 +244,8 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
     }
 
     /**
-     * Returns the rows of {@linkplain #declaredTables declared tables} that are known to be unreadable.
+     * Returns the rows of {@linkplain #declaredTables declared tables} that are known to be
+     * unreadable.
      *
      * @since 0.7
      */
@@ -265,7 +266,8 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
 
     /**
      * Decodes a sample of each {@linkplain #declaredTables declared table}, and every row of a
-     * table whose codecs report an incompatible change as a {@link DescribedFormat}. A row that the previous release did not read either is only a {@linkplain #storeFindings finding}.
+     * table whose codecs report an incompatible change as a {@link DescribedFormat}. A row that the
+     * previous release did not read either is only a {@linkplain #storeFindings finding}.
      *
      * @since 0.6
      */

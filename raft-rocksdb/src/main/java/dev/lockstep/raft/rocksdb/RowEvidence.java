@@ -53,7 +53,8 @@ record RowEvidence(@Nullable Coverage coverage, Map<Long, Boolean> outcomes, Lis
     private void add(String words) {
         for (String word : words.split(" ", -1)) {
             if (word.startsWith("+") || word.startsWith("-")) {
-                outcomes.put(HexFormat.fromHexDigitsToLong(word.substring(1)), word.startsWith("+"));
+                outcomes.put(
+                        HexFormat.fromHexDigitsToLong(word.substring(1)), word.startsWith("+"));
             } else if (!word.isEmpty()) {
                 keys.add(HEX.parseHex(word));
             }
@@ -73,7 +74,9 @@ record RowEvidence(@Nullable Coverage coverage, Map<Long, Boolean> outcomes, Lis
                 + (row.key().length > MAX_KEY_BYTES ? "" : " " + HEX.formatHex(row.key()));
     }
 
-    /** Returns whether the previous release decoded the row, or {@code unknown} if it never tried. */
+    /**
+     * Returns whether the previous release decoded the row, or {@code unknown} if it never tried.
+     */
     boolean wasDecoded(Row<byte[], byte[]> row, boolean unknown) {
         return outcomes.getOrDefault(RowHash.of(row.key(), row.value()), unknown);
     }

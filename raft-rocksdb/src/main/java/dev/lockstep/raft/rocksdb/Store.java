@@ -242,8 +242,8 @@ final class Store {
         closed = true;
         Batch last = batch;
         if (last != null) {
- last.saveSamples();
-}
+            last.saveSamples();
+        }
         closeDatabases();
         deletions.join();
     }

@@ -27,8 +27,8 @@ final class TableCheck {
     private static final Logger LOG = LoggerFactory.getLogger(RocksStateMachine.class);
 
     /**
-     * A table with rows of unknown origin may hold obsolete ones that no command reads, so a release
-     * may lose fewer than one sampled row in this many.
+     * A table with rows of unknown origin may hold obsolete ones that no command reads, so a
+     * release may lose fewer than one sampled row in this many.
      */
     private static final int TOLERATED_ONE_IN = 10;
 
@@ -52,7 +52,13 @@ final class TableCheck {
     private final List<RowFailure> failures = new ArrayList<>();
 
     /** Prepares the check. The record is null if nothing is known about the rows. */
-    TableCheck(Path directory, RowSource stored, DeclaredTables declared, String name, @Nullable TableRecord record, RowEvidence evidence) {
+    TableCheck(
+            Path directory,
+            RowSource stored,
+            DeclaredTables declared,
+            String name,
+            @Nullable TableRecord record,
+            RowEvidence evidence) {
         this.directory = directory;
         this.stored = stored;
         this.declared = declared;
@@ -89,9 +95,12 @@ final class TableCheck {
             }
         }
         Coverage earlier =
-                record == null ? null : Objects.requireNonNullElse(evidence.coverage(), record.coverage());
+                record == null
+                        ? null
+                        : Objects.requireNonNullElse(evidence.coverage(), record.coverage());
         if (!failures.isEmpty() && mustHalt(earlier, sample.rows().size())) {
-            throw unreadable(failures.stream().filter(this::isNew).findFirst().orElse(failures.get(0)));
+            throw unreadable(
+                    failures.stream().filter(this::isNew).findFirst().orElse(failures.get(0)));
         }
         Coverage coverage = sample.isComplete() ? Coverage.ALL : checkOtherRows(earlier);
         return new Result(coverage, outcomes.toString(), failures);
@@ -138,7 +147,8 @@ final class TableCheck {
         boolean noneDecodes =
                 failures.size() == sampled && failures.stream().noneMatch(RowFailure::mayBeOneWay);
         // Lockstep 0.5 and 0.6 left no evidence, but a whole large table was hardly unreadable.
-        boolean losesLargeTable = noneDecodes && evidence.coverage() == null && sampled >= RowSample.FIRST_ROWS;
+        boolean losesLargeTable =
+                noneDecodes && evidence.coverage() == null && sampled >= RowSample.FIRST_ROWS;
         if (earlier == null) {
             return noneDecodes
                     && failures.stream().noneMatch(RowFailure::isRejectedValue)
@@ -147,7 +157,10 @@ final class TableCheck {
         long newFailures = failures.stream().filter(this::isNew).count();
         long lostRows =
                 failures.stream()
-                        .filter(each -> !each.mayBeOneWay() && evidence.wasDecoded(each.row(), false))
+                        .filter(
+                                each ->
+                                        !each.mayBeOneWay()
+                                                && evidence.wasDecoded(each.row(), false))
                         .count();
         boolean formatFails = hasChangedFormat && newFailures > 0;
         return switch (earlier) {
@@ -161,7 +174,10 @@ final class TableCheck {
     /** Returns whether the codec reads all that it writes, unless it reports a rejected value. */
     private boolean hasDescribedCodec(RowFailure failure) {
         return tables.stream()
-                .allMatch(table -> (failure.inKey() ? table.keys() : table.values()) instanceof DescribedFormat);
+                .allMatch(
+                        table ->
+                                (failure.inKey() ? table.keys() : table.values())
+                                        instanceof DescribedFormat);
     }
 
     private void decodeAll() throws IOException {

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * a crash.
  */
 final class TableRecorder {
-    /** Once all slots are filled, one put in this many is decoded, for 1% of the cost of all. A prime does not keep meeting the same put of each command. */
+    /**
+     * Once all slots are filled, one put in this many is decoded, for 1% of the cost of all. A
+     * prime does not keep meeting the same put of each command.
+     */
     private static final int PUTS_PER_TRIAL = 101;
 
     private final String name;
@@ -100,7 +103,10 @@ final class TableRecorder {
 
     private void saveCoverage() {
         // Lockstep 0.6 reads only the first record, and would halt for a rejected value.
-        unsaved.put(name, Optional.of(TableRecord.of(hasFailures ? Coverage.SOME : coverage, tables).encode()));
+        unsaved.put(
+                name,
+                Optional.of(
+                        TableRecord.of(hasFailures ? Coverage.SOME : coverage, tables).encode()));
         unsaved.put(name + RowEvidence.COVERAGE, Optional.of(coverage.name()));
     }
 

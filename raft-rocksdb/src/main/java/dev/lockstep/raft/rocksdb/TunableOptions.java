@@ -77,9 +77,10 @@ final class TunableOptions {
                 value.matches(name.equals(BLOCK_SIZE) ? "[1-9][0-9]{2,7}" : "[\\w.:]+")
                         || (name.equals("max_open_files") && value.equals("-1"));
         // Only Windows could read Xpress, and no store opens with the others.
-        boolean isUnusable = value.matches("(?i).*(Xpress|Custom).*|nan.*")
-                || (value.contains("kDisable") && name.startsWith("compression"))
-                || (value.matches("(?i)inf.*") && name.endsWith("multiplier"));
+        boolean isUnusable =
+                value.matches("(?i).*(Xpress|Custom).*|nan.*")
+                        || (value.contains("kDisable") && name.startsWith("compression"))
+                        || (value.matches("(?i)inf.*") && name.endsWith("multiplier"));
         if (!isWellFormed || isUnusable) {
             throw invalid(Map.of(name, value));
         }

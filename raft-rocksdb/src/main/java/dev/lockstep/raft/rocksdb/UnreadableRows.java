@@ -44,7 +44,8 @@ final class UnreadableRows {
         if (failure.mayBeOneWay()) {
             return;
         }
-        String message = "the table '" + table + "' has an unreadable row: " + failure.describe(declared);
+        String message =
+                "the table '" + table + "' has an unreadable row: " + failure.describe(declared);
         if (loggedTables.add(table)) {
             LOG.warn("In {}, {}. {}", directory, message, REMEDY);
         }

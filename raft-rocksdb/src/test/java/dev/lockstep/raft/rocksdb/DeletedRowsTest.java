@@ -57,8 +57,7 @@ class DeletedRowsTest {
             awaitBackgroundWork()
                     .untilAsserted(
                             () -> {
-                                // A deletion starts the next compaction.
-                                fillAndDrain(machine, 1_000, 1);
+                                machine.sync(); // finds the files that have moved since the last
                                 assertThat(tableFiles()).isLessThanOrEqualTo(8);
                             });
             assertThat(machine.hasExistingData()).isFalse();

@@ -24,7 +24,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A row that the previous release did not read either halts nothing, and hides no faulty deploy. */
+/**
+ * A row that the previous release did not read either halts nothing, and hides no faulty deploy.
+ */
 class NeverReadableRowsTest {
     /** The ways in which a release leaves its store to the next. */
     enum End {
@@ -36,7 +38,8 @@ class NeverReadableRowsTest {
     }
 
     /** Like a record's codec: the words are its format, and its constructor rejects some values. */
-    private record Checked(Words format, String rejected) implements Codec<String>, DescribedFormat {
+    private record Checked(Words format, String rejected)
+            implements Codec<String>, DescribedFormat {
         @Override
         public Payload encode(String value) {
             return format.encode(value);
@@ -64,7 +67,8 @@ class NeverReadableRowsTest {
     @TempDir Path root;
     private final Words words = new Words("good", "rare", "unused");
     private final Table<Long, String> first = table(new Checked(words, "bad"));
-    private final Table<Long, String> narrowed = table(new Checked(new Words("good", "rare"), "bad"));
+    private final Table<Long, String> narrowed =
+            table(new Checked(new Words("good", "rare"), "bad"));
     private final Table<Long, String> stricter = table(new Checked(words, "bad|good"));
     private final Table<Long, String> undescribed = table(Codec.of(Payload::of, words::decode));
 
@@ -73,7 +77,9 @@ class NeverReadableRowsTest {
     }
 
     private static Consumer<Transaction> fill(Table<Long, String> table, int rows, int bad) {
-        return tx -> LongStream.range(0, rows).forEach(id -> tx.put(table, id, id == bad ? "bad" : "good"));
+        return tx ->
+                LongStream.range(0, rows)
+                        .forEach(id -> tx.put(table, id, id == bad ? "bad" : "good"));
     }
 
     private ScriptedMachine open(Table<?, ?> table) throws IOException {
@@ -141,7 +147,10 @@ class NeverReadableRowsTest {
         run(
                 undescribed,
                 fill(undescribed, 300, 299)
-                        .andThen(tx -> LongStream.range(0, 299).forEach(id -> tx.delete(undescribed, id))),
+                        .andThen(
+                                tx ->
+                                        LongStream.range(0, 299)
+                                                .forEach(id -> tx.delete(undescribed, id))),
                 end);
 
         assertThat(start(undescribed)).singleElement().matches(finding -> !finding.isAlarm());
@@ -164,32 +173,45 @@ class NeverReadableRowsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"CLOSE, 2", "CRASH, 2", "CHECKPOINT, 2", "CRASH, 3000"})
-    void stricterConstructorStillHalts(End end, int rows) throws IOException {
+    @CsvSource({"CLOSE, 2, 1", "CRASH, 2, 1", "CHECKPOINT, 2, 1", "CRASH, 3000, 27"})
+    void stricterConstructorStillHalts(End end, int rows, int firstKnown) throws IOException {
         run(first, fill(first, rows, 0), end);
 
-        assertHalts(stricter, "rows[1]");
+        assertHalts(stricter, "rows[" + firstKnown + "]");
         assertThat(start(first)).hasSize(1);
     }
 
     @ParameterizedTest
     @EnumSource(names = {"CLOSE", "CHECKPOINT"})
     void lastValueOfAnOftenWrittenRowIsKnownToBeReadable(End end) throws IOException {
-        run(first, tx -> LongStream.range(0, 300).forEach(i -> tx.put(first, 7L, i == 299 ? "good" : "rare")), end);
+        run(
+                first,
+                tx ->
+                        LongStream.range(0, 300)
+                                .forEach(i -> tx.put(first, 7L, i == 299 ? "good" : "rare")),
+                end);
 
         assertHalts(stricter, "rows[7]");
     }
 
     @Test
     void rowsOutsideTheSampleAreKnownAfterACrash() throws IOException {
-        run(first, tx -> LongStream.range(0, 3000).forEach(id -> tx.put(first, id, id == 1211 ? "good" : "rare")), End.CRASH);
+        run(
+                first,
+                tx ->
+                        LongStream.range(0, 3000)
+                                .forEach(id -> tx.put(first, id, id == 1211 ? "good" : "rare")),
+                End.CRASH);
 
         assertHalts(stricter, "rows[1211]");
     }
 
     @Test
     void undescribedCodecStillHaltsBesideABadRow() throws IOException {
-        run(undescribed, fill(undescribed, 3, 0).andThen(tx -> tx.put(undescribed, 2L, "rare")), End.CLOSE);
+        run(
+                undescribed,
+                fill(undescribed, 3, 0).andThen(tx -> tx.put(undescribed, 2L, "rare")),
+                End.CLOSE);
 
         assertHalts(table(Codec.of(Payload::of, new Words("good")::decode)), "rows[2]");
     }

@@ -117,7 +117,8 @@ class RocksSettingsTest {
     })
     void doubtfulValueIsAcceptedWithAWarning(String name, String value, String warning) {
         assertThat(HASHED.withOption(name, value).options()).containsEntry(name, value);
-        assertThat(NumericOption.check(name, value).orElseThrow()).contains(name + "=" + value, warning);
+        assertThat(NumericOption.check(name, value).orElseThrow())
+                .contains(name + "=" + value, warning);
     }
 
     @ParameterizedTest

@@ -148,7 +148,8 @@ class SkippedRangesTest {
         }
 
         assertThat(ranges.firstWithin(new KeyRange(key(0), key(28_000)), false)).isNull();
-        assertThat(ranges.firstWithin(new KeyRange(key(36_000), null), false).from()).isEqualTo(key(36_000));
+        assertThat(ranges.firstWithin(new KeyRange(key(36_000), null), false).from())
+                .isEqualTo(key(36_000));
     }
 
     @ParameterizedTest
@@ -166,7 +167,8 @@ class SkippedRangesTest {
             }
             if (!queries.isEmpty()) {
                 int index = random.nextInt(queries.size());
-                compareScan(queries.get(index).pinned().rows(), queries.get(index).expected(), random);
+                compareScan(
+                        queries.get(index).pinned().rows(), queries.get(index).expected(), random);
                 if (random.nextInt(5) == 0) {
                     queries.remove(index).pinned().release();
                 }

@@ -45,7 +45,7 @@ public final class StoreCheck {
                 .forEach(
                         (name, view) -> {
                             StoreReport report = view.storeReport();
-view.storeFindings().forEach(each -> findings.add(inGroup(name, each)));
+                            view.storeFindings().forEach(each -> findings.add(inGroup(name, each)));
                             if (report.directory() != null) {
                                 found.put(name, report.directory());
                             }
@@ -72,8 +72,13 @@ view.storeFindings().forEach(each -> findings.add(inGroup(name, each)));
     }
 
     private static HostFinding inGroup(String name, HostFinding finding) {
-        return new HostFinding(finding.check(), finding.severity(), finding.code(), name,
-                Phrases.groups(List.of(name)) + ": " + finding.message(), finding.remedy());
+        return new HostFinding(
+                finding.check(),
+                finding.severity(),
+                finding.code(),
+                name,
+                Phrases.groups(List.of(name)) + ": " + finding.message(),
+                finding.remedy());
     }
 
     private List<HostFinding> sample() throws Exception {
