@@ -3,6 +3,8 @@ package dev.lockstep.raft.rocksdb;
 import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers the hashes of the rows that one store has recently written, so that overwriting such a
@@ -13,6 +15,9 @@ import java.security.SecureRandom;
  * tag. A slot holds the row's hash, and that hash XOR the tag. A slot that another store has
  * overwritten, even in part, therefore matches no tag. The chance of a false match is
  * 2<sup>-60</sup> per lookup.
+ *
+ * <p>The table starts small. An empty, larger one replaces it once stores have looked up as many
+ * existing rows as it has slots, so a store that rarely overwrites rows takes little heap.
  */
 final class RowHashCache {
     /** Stands for a row that is not cached. The rare row with this hash is always looked up. */
@@ -30,41 +35,76 @@ final class RowHashCache {
      */
     private static final long MAX_BYTES = 64L << 20;
 
-    private static SoftReference<long[]> shared = new SoftReference<>(null);
+    /**
+     * Each growth forgets all rows. With this factor, all smaller tables together have cost lookups
+     * for a seventh of the current one's slots.
+     */
+    private static final int GROWTH = 8;
 
-    /** Soft, so that the table never causes an {@link OutOfMemoryError}. */
-    private final SoftReference<long[]> slots;
+    private static final Slots SHARED = new Slots(new long[WINDOW_LONGS * GROWTH]);
 
+    private final Slots slots;
     private final long windowSeed;
     private final long tagSeed;
     private int writes;
 
     // The digests of the last key, which a write usually has in common with the preceding lookup.
     private byte[] digested = {};
+    private int digestedLongs;
     private int window;
     private long tag;
 
     RowHashCache() {
-        this(sharedTable());
+        this(SHARED);
     }
 
     RowHashCache(long[] table) {
+        this(new Slots(table));
+    }
+
+    private RowHashCache(Slots slots) {
         SecureRandom random = new SecureRandom();
-        this.slots = new SoftReference<>(table);
+        this.slots = slots;
         this.windowSeed = random.nextLong();
         this.tagSeed = random.nextLong();
     }
 
-    private static synchronized long[] sharedTable() {
-        long[] table = shared.get();
-        if (table == null) {
+    /** Holds the current table. A replaced one is never used again. Thread-safe. */
+    private static final class Slots {
+        /** Soft, so that the table never causes an {@link OutOfMemoryError}. */
+        private volatile SoftReference<long[]> table;
+
+        private final AtomicInteger missesLeft;
+
+        Slots(long[] first) {
+            table = new SoftReference<>(first);
+            missesLeft = new AtomicInteger(first.length / 2);
+        }
+
+        long @Nullable [] get() {
+            return table.get();
+        }
+
+        void onMiss() {
+            if (missesLeft.decrementAndGet() != 0) {
+                return;
+            }
+            long[] current = get();
+            long longs = current == null ? WINDOW_LONGS : current.length;
             Runtime heap = Runtime.getRuntime();
             long freeBytes = heap.maxMemory() - heap.totalMemory() + heap.freeMemory();
-            long bytes = Math.min(MAX_BYTES, Math.min(heap.maxMemory() / 16, freeBytes / 4));
-            table = new long[Math.max(WINDOW_LONGS, (int) (bytes / Long.BYTES))];
-            shared = new SoftReference<>(table);
+            long maxBytes = Math.min(MAX_BYTES, Math.min(heap.maxMemory() / 16, freeBytes / 4));
+            int grown = (int) Math.min(longs * GROWTH, maxBytes / Long.BYTES);
+            if (grown > longs) {
+                table = new SoftReference<>(new long[grown]);
+            }
+            missesLeft.set((int) (Math.max(grown, longs) / 2));
         }
-        return table;
+    }
+
+    /** Notes that the hash of an existing row needed a lookup. */
+    void onMiss() {
+        slots.onMiss();
     }
 
     /** Returns the hash of the key's row, or {@link #UNKNOWN}. */
@@ -106,7 +146,7 @@ final class RowHashCache {
 
     @SuppressWarnings("ReferenceEquality") // an encoded key is never modified
     private void digest(byte[] key, int tableLongs) {
-        if (key == digested) {
+        if (key == digested && tableLongs == digestedLongs) {
             return;
         }
         long first = RowHash.mix(windowSeed + key.length);
@@ -118,6 +158,7 @@ final class RowHashCache {
             second = RowHash.mix(second + word);
         }
         digested = key;
+        digestedLongs = tableLongs;
         window = Math.floorMod(first, (tableLongs - WINDOW_LONGS) / 2 + 1) * 2;
         tag = second;
     }

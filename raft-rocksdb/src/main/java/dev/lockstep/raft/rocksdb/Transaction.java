@@ -46,7 +46,15 @@ public final class Transaction extends ReadView {
 
     private long currentHash(Table<?, ?> table, byte[] key) {
         long cached = batch.cachedHash(key);
-        return cached != RowHashCache.UNKNOWN ? cached : RowHash.of(key, lookUp(table, key));
+        if (cached != RowHashCache.UNKNOWN) {
+            return cached;
+        }
+        boolean wasRead = batch.hasRead(key);
+        byte[] old = lookUp(table, key);
+        if (old != null && !wasRead) {
+            batch.onHashLookup();
+        }
+        return RowHash.of(key, old);
     }
 
     /** Deletes a row of {@link Table#RAW}, and returns whether it existed. */

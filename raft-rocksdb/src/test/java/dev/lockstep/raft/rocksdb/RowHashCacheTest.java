@@ -41,6 +41,27 @@ class RowHashCacheTest {
     }
 
     @Test
+    void tableGrowsUntilTheOverwrittenRowsFit() {
+        RowHashCache cache = new RowHashCache(new long[32]);
+        int misses = 0;
+        for (int round = 1; round <= 5; round++) {
+            misses = 0;
+            for (int i = 0; i < 2_000; i++) {
+                byte[] key = key(i);
+                long found = cache.get(key);
+                assertThat(found).isIn(RowHashCache.UNKNOWN, 10_000L * (round - 1) + i);
+                if (found == RowHashCache.UNKNOWN) {
+                    cache.onMiss();
+                    misses++;
+                }
+                cache.put(key, 10_000L * round + i);
+            }
+        }
+
+        assertThat(misses).isLessThan(20);
+    }
+
+    @Test
     void storesThatRaceForOneTableNeverGetAWrongHash() {
         long[] table = new long[48];
         IntStream.range(0, 4)
