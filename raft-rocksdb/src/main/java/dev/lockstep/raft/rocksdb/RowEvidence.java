@@ -15,19 +15,27 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>{@code TABLE/coverage}: the coverage, without regard to rejected values;
  *   <li>{@code TABLE/sample}: an outcome for each row of the last {@link RowSample};
- *   <li>{@code TABLE/0} to {@code TABLE/255}: the outcome and the key of a row written since.
+ *   <li>{@code TABLE/0} to {@code TABLE/255}: the outcome and the key of a row written since;
+ *   <li>{@code TABLE/row}: the key and the value of the last such row that was decoded.
  * </ul>
  *
  * <p>An outcome is {@code +} if the row was decoded or else {@code -}, and its {@link RowHash}.
- * Hashes and keys are hexadecimal. Lockstep 0.6 deletes these records, so none outlasts a rollback.
+ * Hashes, keys and values are hexadecimal. Lockstep 0.6 deletes these records, so none outlasts a
+ * rollback.
  *
  * @param coverage null if the previous release recorded nothing
  * @param outcomes whether a row was decoded, by its hash
  * @param keys the keys of the rows written since the sample, which the next sample may lack
+ * @param example a row that was decoded, for when all rows with an outcome have been overwritten
  */
-record RowEvidence(@Nullable Coverage coverage, Map<Long, Boolean> outcomes, List<byte[]> keys) {
+record RowEvidence(
+        @Nullable Coverage coverage,
+        Map<Long, Boolean> outcomes,
+        List<byte[]> keys,
+        @Nullable Row<byte[], byte[]> example) {
     static final String COVERAGE = "/coverage";
     static final String SAMPLE = "/sample";
+    static final String EXAMPLE = "/row";
     static final int SLOTS = RowSample.FIRST_ROWS;
 
     /** A longer key is not stored, so that all slots take no more than a sample. */
@@ -39,14 +47,18 @@ record RowEvidence(@Nullable Coverage coverage, Map<Long, Boolean> outcomes, Lis
     static RowEvidence read(String table, Map<String, String> records) {
         try {
             Coverage coverage = Coverage.valueOf(records.getOrDefault(table + COVERAGE, ""));
-            RowEvidence evidence = new RowEvidence(coverage, new HashMap<>(), new ArrayList<>());
+            String[] row = records.getOrDefault(table + EXAMPLE, "").split(" ", -1);
+            var example =
+                    row.length == 2 ? new Row<>(HEX.parseHex(row[0]), HEX.parseHex(row[1])) : null;
+            RowEvidence evidence =
+                    new RowEvidence(coverage, new HashMap<>(), new ArrayList<>(), example);
             evidence.add(records.getOrDefault(table + SAMPLE, ""));
             for (int slot = 0; slot < SLOTS; slot++) {
                 evidence.add(records.getOrDefault(slotName(table, slot), ""));
             }
             return evidence;
         } catch (IllegalArgumentException absentOrUnknown) {
-            return new RowEvidence(null, Map.of(), List.of());
+            return new RowEvidence(null, Map.of(), List.of(), null);
         }
     }
 
@@ -63,6 +75,10 @@ record RowEvidence(@Nullable Coverage coverage, Map<Long, Boolean> outcomes, Lis
 
     static String slotName(String table, long slot) {
         return table + "/" + slot % SLOTS;
+    }
+
+    static String exampleOf(Row<byte[], byte[]> row) {
+        return HEX.formatHex(row.key()) + " " + HEX.formatHex(row.value());
     }
 
     static String outcome(Row<byte[], byte[]> row, boolean isDecoded) {

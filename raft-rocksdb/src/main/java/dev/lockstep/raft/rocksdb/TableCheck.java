@@ -98,7 +98,7 @@ final class TableCheck {
                 record == null
                         ? null
                         : Objects.requireNonNullElse(evidence.coverage(), record.coverage());
-        if (!failures.isEmpty() && mustHalt(earlier, sample.rows().size())) {
+        if (!failures.isEmpty() && mustHalt(earlier, sample)) {
             throw unreadable(
                     failures.stream().filter(this::isNew).findFirst().orElse(failures.get(0)));
         }
@@ -143,30 +143,39 @@ final class TableCheck {
         return evidence.wasDecoded(failure.row(), hasChangedFormat && !failure.isRejectedValue());
     }
 
-    private boolean mustHalt(@Nullable Coverage earlier, int sampled) {
+    private boolean mustHalt(@Nullable Coverage earlier, RowSample sample) {
+        int sampled = sample.rows().size();
         boolean noneDecodes =
                 failures.size() == sampled && failures.stream().noneMatch(RowFailure::mayBeOneWay);
         // Lockstep 0.5 and 0.6 left no evidence, but a whole large table was hardly unreadable.
         boolean losesLargeTable =
-                noneDecodes && evidence.coverage() == null && sampled >= RowSample.FIRST_ROWS;
+                noneDecodes
+                        && evidence.coverage() == null
+                        && (sampled >= RowSample.FIRST_ROWS || !sample.isComplete());
         if (earlier == null) {
             return noneDecodes
                     && failures.stream().noneMatch(RowFailure::isRejectedValue)
                     && (losesLargeTable || failures.stream().allMatch(this::hasDescribedCodec));
         }
         long newFailures = failures.stream().filter(this::isNew).count();
+        // A decoder that has become stricter also answers for the rows that were never tried.
+        boolean isStricter =
+                evidence.example() != null && RowFailure.of(tables, evidence.example()) != null;
+        long readRows =
+                sample.rows().stream().filter(row -> evidence.wasDecoded(row, isStricter)).count();
         long lostRows =
                 failures.stream()
                         .filter(
                                 each ->
                                         !each.mayBeOneWay()
-                                                && evidence.wasDecoded(each.row(), false))
+                                                && evidence.wasDecoded(each.row(), isStricter))
                         .count();
+        boolean losesMany = lostRows > 0 && lostRows * TOLERATED_ONE_IN >= readRows;
         boolean formatFails = hasChangedFormat && newFailures > 0;
         return switch (earlier) {
             case ALL -> formatFails || losesLargeTable || lostRows > 0 || newFailures == sampled;
-            case SAMPLE -> formatFails || losesLargeTable || lostRows * TOLERATED_ONE_IN >= sampled;
-            case SOME -> (formatFails && noneDecodes) || lostRows * TOLERATED_ONE_IN >= sampled;
+            case SAMPLE -> formatFails || losesLargeTable || losesMany;
+            case SOME -> (formatFails && noneDecodes) || losesMany;
             case IMPORTED -> false;
         };
     }

@@ -54,8 +54,12 @@ final class TableRecorder {
         puts++;
         if (!hasOtherEncoding && (puts <= RowEvidence.SLOTS || puts % PUTS_PER_TRIAL == 0)) {
             var row = new Row<>(key, value);
-            String outcome = RowEvidence.outcomeWithKey(row, decodes(row));
+            boolean isDecoded = decodes(row);
+            String outcome = RowEvidence.outcomeWithKey(row, isDecoded);
             unsaved.put(RowEvidence.slotName(name, slotsUsed++), Optional.of(outcome));
+            if (isDecoded && puts >= RowEvidence.SLOTS && value.length <= RowSample.MAX_BYTES) {
+                unsaved.put(name + RowEvidence.EXAMPLE, Optional.of(RowEvidence.exampleOf(row)));
+            }
         }
     }
 
@@ -112,9 +116,11 @@ final class TableRecorder {
 
     private void saveSample(@Nullable String outcomes) {
         unsaved.put(name + RowEvidence.SAMPLE, Optional.ofNullable(outcomes));
+        unsaved.put(name + RowEvidence.EXAMPLE, Optional.empty());
         for (int slot = 0; slot < Math.min(slotsUsed, RowEvidence.SLOTS); slot++) {
             unsaved.put(RowEvidence.slotName(name, slot), Optional.empty());
         }
         slotsUsed = 0;
+        puts = Math.min(puts, RowEvidence.SLOTS - 1); // the next put leaves an example again
     }
 }

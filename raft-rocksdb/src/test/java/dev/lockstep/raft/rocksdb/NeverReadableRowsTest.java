@@ -194,6 +194,34 @@ class NeverReadableRowsTest {
         assertHalts(stricter, "rows[7]");
     }
 
+    @ParameterizedTest
+    @CsvSource({"20, 1002", "2000, 10"})
+    void stricterConstructorHaltsAfterACrashAlthoughTheKnownRowsWereOverwritten(
+            int rows, int rounds) throws IOException {
+        Table<Long, String> loose = table(Table.STRING);
+        run(loose, fill(loose, rows, -1), End.LOCKSTEP_05);
+        run(
+                loose,
+                tx ->
+                        LongStream.range(0, (long) rows * rounds)
+                                .forEach(i -> tx.put(loose, i % rows, "v" + i)),
+                End.CRASH);
+
+        assertHalts(undescribed, "unknown word");
+        assertThat(start(loose)).isEmpty();
+    }
+
+    @Test
+    void releaseThatReadsNoneOfManyLargeOldRowsHalts() throws IOException {
+        Table<Long, String> loose = table(Table.STRING);
+        run(
+                loose,
+                tx -> LongStream.range(0, 500).forEach(id -> tx.put(loose, id, "x".repeat(4000))),
+                End.LOCKSTEP_06);
+
+        assertHalts(undescribed, "rows[0]");
+    }
+
     @Test
     void rowsOutsideTheSampleAreKnownAfterACrash() throws IOException {
         run(
