@@ -11,6 +11,7 @@ import com.fasterxml.jackson.core.StreamWriteConstraints;
 import com.fasterxml.jackson.core.StreamWriteFeature;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.DescribedFormat;
 import dev.lockstep.raft.spi.FormatChange;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * versions before 0.7 apply them to committed commands too, and would halt.
  */
 final class JsonFormat<T> implements Codec<T>, DescribedFormat {
-    /** Requests nest less deeply than the state, so that a snapshot or row can hold any of them. */
+    /** Requests nest less deeply than the state, so that a snapshot can hold any of them. */
     static final int MAX_REQUEST_DEPTH = 100;
 
     static final int MAX_REQUEST_DIGITS = 1000;
@@ -144,8 +145,21 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // the shape is that of T
     public T decode(Payload payload) {
+        if (purpose == Purpose.REQUEST && UntrustedInput.fitsRequest(payload)) {
+            try {
+                return UntrustedInput.decode(() -> parse(payload));
+            } catch (IllegalArgumentException e) {
+                if (UntrustedInput.isInRequest(payload)) { // too slow to ask first
+                    throw e;
+                }
+            }
+        }
+        return parse(payload);
+    }
+
+    @SuppressWarnings("unchecked") // the shape is that of T
+    private T parse(Payload payload) {
         Object plain = purpose == Purpose.STATE ? null : PlainReader.read(shape, payload);
         if (plain != null) {
             return (T) plain;
@@ -158,7 +172,8 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
     }
 
     void write(T value, OutputStream target) throws IOException {
-        try (JsonGenerator out = OTHERS.createGenerator(target)) {
+        JsonFactory factory = purpose == Purpose.REQUEST ? REQUESTS : OTHERS;
+        try (JsonGenerator out = factory.createGenerator(target)) {
             try {
                 shape.write(value, out, purpose);
             } catch (RuntimeException | JacksonException e) {

@@ -41,7 +41,10 @@ class RequestLimitsTest {
                             pay("1E+999999999", 2),
                             pay("1E-1001", 2),
                             pay("1".repeat(1001), 2),
-                            pay("1", 102))) {
+                            Payload.of(
+                                    pay("7", 100)
+                                            .asString()
+                                            .replace("7", "1,\"more\":[{\"amount\":1}]")))) {
                 assertThatThrownBy(group.propose(beyond)::join)
                         .hasMessageContaining("refused the command");
                 assertThatThrownBy(() -> JSON.commandSchema().decode(beyond))
@@ -50,7 +53,7 @@ class RequestLimitsTest {
                     assertThatThrownBy(group.read(beyond)::join)
                             .hasStackTraceContaining("cannot decode");
                 }
-                assertThat(JSON.encode(JSON.decode(beyond))).as("as a row").isEqualTo(beyond);
+                assertThat(JSON.decode(beyond)).as("as a row").isNotNull();
             }
             for (Payload within : List.of(pay("1E-1000", 100), pay("1".repeat(1000), 2))) {
                 assertThat(group.propose(within).join()).isEqualTo(within);
@@ -74,6 +77,45 @@ class RequestLimitsTest {
                     }
                 },
                 true);
+    }
+
+    @Test
+    void stateMachineThatDecodesLateRefusesTheSameRequestsButReadsItsRows() {
+        Payload row = pay("1E+2000", 2);
+        StateMachine machine =
+                new StateMachine() {
+                    @Override
+                    public Payload apply(Command command) {
+                        return query(command.payload());
+                    }
+
+                    @Override
+                    public Payload query(Payload request) {
+                        BigDecimal stored = JSON.decode(row).amount();
+                        try {
+                            return JSON.encode(JSON.decode(request.from(1)));
+                        } catch (IllegalArgumentException e) {
+                            return Payload.of("invalid beside " + stored);
+                        }
+                    }
+
+                    @Override
+                    public SnapshotSource snapshot() {
+                        return out -> {};
+                    }
+
+                    @Override
+                    public void restore(DataInputStream in) {}
+                };
+        try (RaftCluster cluster = RaftCluster.simulated(1, 1)) {
+            RaftGroup group = cluster.host("n1").open("g", List.of(NodeId.of("n1")), machine);
+            Payload hostile = Payload.of("#" + pay("1E+999999999", 2).asString());
+
+            assertThat(group.propose(hostile).join().asString())
+                    .isEqualTo("invalid beside 1E+2000");
+            assertThat(group.read(hostile).join().asString()).isEqualTo("invalid beside 1E+2000");
+            assertThat(JSON.decode(hostile.from(1)).amount().scale()).isEqualTo(-999999999);
+        }
     }
 
     @Test

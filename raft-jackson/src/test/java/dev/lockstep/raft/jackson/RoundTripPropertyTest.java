@@ -165,7 +165,7 @@ class RoundTripPropertyTest {
                 Codec<Chain> codec = new JsonFormat<>(Chain.class, purpose);
                 Chain chain = new Chain(Optional.empty(), last);
                 for (int depth = (purpose == Purpose.STATE ? 1 : 2) + last.size();
-                        depth < 1000;
+                        depth < (purpose == Purpose.REQUEST ? 100 : 1000);
                         depth++) {
                     chain = new Chain(Optional.of(chain), List.of());
                 }

@@ -10,6 +10,7 @@ import dev.lockstep.raft.runtime.queue.CostEstimate;
 import dev.lockstep.raft.runtime.queue.QueryLoops;
 import dev.lockstep.raft.runtime.queue.ResultSize;
 import dev.lockstep.raft.runtime.request.PendingRead;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.ResultAccount;
@@ -162,12 +163,14 @@ final class ConcurrentQueries {
         // Many threads may be building results at once.
         ResultAccount account = read.account();
         account.charge(expectedBytes);
+        UntrustedInput.running(read.query());
         try {
             return Objects.requireNonNullElse(query.run(), Payload.EMPTY).compact();
         } catch (Throwable e) {
             read.fail(failureOf.apply(e));
             return null;
         } finally {
+            UntrustedInput.running(null);
             account.release(expectedBytes);
         }
     }

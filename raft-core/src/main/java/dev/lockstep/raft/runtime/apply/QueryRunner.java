@@ -8,6 +8,7 @@ import dev.lockstep.raft.runtime.queue.ApplyQueue;
 import dev.lockstep.raft.runtime.queue.ResultSize;
 import dev.lockstep.raft.runtime.request.LeaseCheck;
 import dev.lockstep.raft.runtime.request.PendingRead;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.ResultAccount;
@@ -148,6 +149,7 @@ final class QueryRunner {
                 }
                 return;
             }
+            UntrustedInput.running(question);
             PreparedQuery<Payload> prepared =
                     question == null ? null : machine.prepareQuery(question);
             if (prepared != null) {
@@ -171,6 +173,8 @@ final class QueryRunner {
                 JvmErrors.rethrow(e); // the result may have been lost on its way to the future
             }
             read.fail(applier.queryFailed(e));
+        } finally {
+            UntrustedInput.running(null);
         }
     }
 

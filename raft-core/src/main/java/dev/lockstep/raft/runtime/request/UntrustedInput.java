@@ -1,5 +1,8 @@
 package dev.lockstep.raft.runtime.request;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import dev.lockstep.raft.model.Payload;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -12,8 +15,31 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UntrustedInput {
     private static final ThreadLocal<Boolean> CURRENT = ThreadLocal.withInitial(() -> false);
+    private static final ThreadLocal<@Nullable Payload> REQUEST = new ThreadLocal<>();
 
     private UntrustedInput() {}
+
+    /**
+     * Names the command or query that this thread runs, or null at its end. A state machine that
+     * decodes it only then may catch the refusal, which must thus be the same in every version.
+     */
+    public static void running(@Nullable Payload request) {
+        REQUEST.set(request);
+    }
+
+    /** Returns whether the data is small enough to be a part of the running request. */
+    public static boolean fitsRequest(Payload data) {
+        Payload request = REQUEST.get();
+        return request != null && data.size() <= request.size();
+    }
+
+    /** Returns whether the running request contains the data. */
+    public static boolean isInRequest(Payload data) {
+        Payload request = REQUEST.get();
+        return request != null
+                && new String(request.toByteArray(), ISO_8859_1)
+                        .contains(new String(data.toByteArray(), ISO_8859_1));
+    }
 
     /** Returns whether this thread is within {@link #decode} or {@link #validate}. */
     public static boolean isCurrent() {

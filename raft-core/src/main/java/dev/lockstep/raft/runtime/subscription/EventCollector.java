@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.subscription;
 import dev.lockstep.raft.model.EventBatch;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PublishedEvent;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.LazyResults;
@@ -30,12 +31,14 @@ public final class EventCollector implements EventSink {
     /** Runs a command, and keeps its events unless it throws. */
     public Payload apply(StateMachine machine, Command command) {
         applying = Thread.currentThread().getId();
+        UntrustedInput.running(command.payload());
         try {
             Payload result = machine.apply(command, this);
             keepEvents(command);
             return result == null ? Payload.EMPTY : result.compact();
         } finally {
             applying = 0;
+            UntrustedInput.running(null);
             current = null;
         }
     }
@@ -43,12 +46,14 @@ public final class EventCollector implements EventSink {
     /** Like {@link #apply}, but returns the encoder of the result. */
     public Supplier<Payload> applyLazily(LazyResults machine, Command command) {
         applying = Thread.currentThread().getId();
+        UntrustedInput.running(command.payload());
         try {
             Supplier<Payload> encoder = machine.applyLazily(command, this);
             keepEvents(command);
             return encoder;
         } finally {
             applying = 0;
+            UntrustedInput.running(null);
             current = null;
         }
     }

@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.runtime.apply.StoreNotes;
 import dev.lockstep.raft.runtime.backup.EntryCursor;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
@@ -311,6 +312,7 @@ final class ReplayedReplica<C, R> implements Closeable {
                         events.add(new PublishedEvent(topic, Payload.wrap(data.toByteArray())));
         Payload result = null;
         Throwable encodingFailure = null;
+        UntrustedInput.running(payload);
         try {
             if (entry.kind() == EntryKind.COMMAND && machine() instanceof LazyResults lazy) {
                 Supplier<Payload> encoder = lazy.applyLazily(command, sink);
@@ -338,6 +340,8 @@ final class ReplayedReplica<C, R> implements Closeable {
                             + e,
                     command,
                     e);
+        } finally {
+            UntrustedInput.running(null);
         }
         return new ReplayStep<>(
                 codecs,
