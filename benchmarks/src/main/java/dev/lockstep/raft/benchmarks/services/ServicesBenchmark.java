@@ -22,7 +22,7 @@ public final class ServicesBenchmark {
 
               COMMIT                        the hash of a commit, from release 0.5 on
               --services=queue,json,locks   the services to run
-              --seconds=72                  the length of each service's load, up to 9999
+              --seconds=72                  the length of each load, up to 9999; json runs 1.5 times as long
               --store-mb=100                the size of the queue's store, from 10 to 99999\
             """;
     private static final String CURRENT = "current";
@@ -85,8 +85,15 @@ public final class ServicesBenchmark {
     private boolean run(Path directory) throws IOException, InterruptedException {
         boolean passed = true;
         String report =
-                "# Services: " + seconds + " s each, with a store of " + storeMb + " MB\n\n";
+                "# Services: "
+                        + seconds
+                        + " s of load (json 1.5 times that), with a store of "
+                        + storeMb
+                        + " MB\n\n";
         for (String service : services) {
+            // Its restarts take about 20 s each, and the load must last until the member has
+            // joined.
+            int loadSeconds = service.equals("json") ? seconds * 3 / 2 : seconds;
             Map<String, Result> results = new LinkedHashMap<>();
             for (var entry : classPaths.entrySet()) {
                 String version = entry.getKey();
@@ -97,8 +104,8 @@ public final class ServicesBenchmark {
                                 entry.getValue(),
                                 service,
                                 storeMb,
-                                seconds)) {
-                    Result result = new Trial(cluster, Duration.ofSeconds(seconds)).run();
+                                loadSeconds)) {
+                    Result result = new Trial(cluster, Duration.ofSeconds(loadSeconds)).run();
                     System.err.println(Report.outcome(result));
                     results.put(version, result);
                     passed &= result.problem() == null || !version.equals(CURRENT);
