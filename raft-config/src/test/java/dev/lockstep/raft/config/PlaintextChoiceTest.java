@@ -77,6 +77,7 @@ class PlaintextChoiceTest {
         for (ConfigLoader loader :
                 List.of(
                         withTls(section).map(Map.of(PEERS, true)).arguments(Map.of(file, ""), "a"),
+                        withTls(section).arguments(Map.of(file, "", PEERS, false), "a"),
                         withAddress(section).map(Map.of(file, CharBuffer.wrap(""), PEERS, true)),
                         withAddress(section)
                                 .arguments(Map.of(file, ""), "a")

@@ -93,7 +93,8 @@ class RequestLimitsTest {
                     public Payload query(Payload request) {
                         BigDecimal stored = JSON.decode(row).amount();
                         try {
-                            return JSON.encode(JSON.decode(request.from(1)));
+                            return JSON.encode(
+                                    JSON.decode(request.from(request.byteAt(0) == '#' ? 1 : 0)));
                         } catch (IllegalArgumentException e) {
                             return Payload.of("invalid beside " + stored);
                         }
@@ -113,7 +114,8 @@ class RequestLimitsTest {
 
             assertThat(group.propose(hostile).join().asString())
                     .isEqualTo("invalid beside 1E+2000");
-            assertThat(group.read(hostile).join().asString()).isEqualTo("invalid beside 1E+2000");
+            assertThat(group.read(hostile.from(1)).join().asString())
+                    .isEqualTo("invalid beside 1E+2000");
             assertThat(JSON.decode(hostile.from(1)).amount().scale()).isEqualTo(-999999999);
         }
     }

@@ -365,7 +365,7 @@ final class Database {
         return writer.stoppedNanos();
     }
 
-    Version latest() {
+    RowSource latest() {
         return new Version(null);
     }
 
@@ -404,10 +404,8 @@ final class Database {
             return read(range, descending, limit, false).rows();
         }
 
-        /**
-         * Returns a page that ends before a long run of deleted rows, or null if one comes first.
-         */
-        @Nullable List<Row<byte[], byte[]>> pageBeforeDeletions(
+        @Override
+        public @Nullable List<Row<byte[], byte[]>> pageBeforeDeletions(
                 KeyRange range, boolean descending, int limit) {
             Page page = read(range, descending, limit, true);
             return page.endsAtDeletions() && page.rows().isEmpty() ? null : page.rows();

@@ -9,4 +9,12 @@ interface RowSource {
 
     /** Returns the first rows of a range: at most {@code limit}, and none only if it has none. */
     List<Row<byte[], byte[]>> page(KeyRange range, boolean descending, int limit);
+
+    /**
+     * Like {@link #page}, but may stop at a long run of deleted rows: with null, if that is first.
+     */
+    default @Nullable List<Row<byte[], byte[]>> pageBeforeDeletions(
+            KeyRange range, boolean descending, int limit) {
+        return page(range, descending, limit);
+    }
 }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads one version of the rows, and steps over each long run of deleted rows only once. */
 final class SkippingSource implements RowSource {
-    private final Database.Version stored;
+    private final RowSource stored;
     private final EmptyRanges known;
     private final Consumer<KeyRange> onSkipped;
 
@@ -16,7 +16,7 @@ final class SkippingSource implements RowSource {
      * @param known ranges that are empty in this version, to which scans add
      * @param onSkipped receives each range that a scan adds
      */
-    SkippingSource(Database.Version stored, EmptyRanges known, Consumer<KeyRange> onSkipped) {
+    SkippingSource(RowSource stored, EmptyRanges known, Consumer<KeyRange> onSkipped) {
         this.stored = stored;
         this.known = known;
         this.onSkipped = onSkipped;

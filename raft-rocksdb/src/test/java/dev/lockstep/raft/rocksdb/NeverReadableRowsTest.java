@@ -212,6 +212,18 @@ class NeverReadableRowsTest {
     }
 
     @Test
+    void manyOldBadRowsDoNotHideTheLossOfTheFewGoodOnes() throws IOException {
+        run(
+                undescribed,
+                tx ->
+                        LongStream.range(0, 50)
+                                .forEach(id -> tx.put(undescribed, id, id == 9 ? "good" : "bad")),
+                End.CLOSE);
+
+        assertHalts(table(Codec.of(Payload::of, new Words()::decode)), "rows[9]");
+    }
+
+    @Test
     void releaseThatReadsNoneOfManyLargeOldRowsHalts() throws IOException {
         Table<Long, String> loose = table(Table.STRING);
         run(

@@ -141,6 +141,18 @@ class SkippedRangesTest {
     }
 
     @Test
+    void rangeOfAConcurrentQueryOutlastsThoseBetweenNewRows() throws IOException {
+        delete(100_000, 5_000);
+        var query = batch.pin();
+        assertThat(scan(query.rows(), KeyRange.ALL, false)).isEmpty();
+        query.release();
+
+        put(0, 10_000);
+
+        assertThat(stepsOfScan(batch, false)).isLessThan(500);
+    }
+
+    @Test
     void rangesAreBoundedAndTheLatestStay() {
         EmptyRanges ranges = new EmptyRanges();
         for (long number = 0; number < 40_000; number += 4) {
