@@ -1,5 +1,6 @@
 package dev.lockstep.raft.benchmarks.replication;
 
+import dev.lockstep.raft.benchmarks.replication.adapter.Feature;
 import dev.lockstep.raft.benchmarks.replication.adapter.Product;
 import dev.lockstep.raft.benchmarks.replication.adapter.StoreMode;
 import dev.lockstep.raft.benchmarks.replication.load.Load;
@@ -36,6 +37,9 @@ record Cell(Suite suite, Load load, int groups, @Nullable StoreMode store) {
             }
         }
         String reason = product.unsupported().get(suite.requires());
+        if (reason == null && topology().tls()) {
+            reason = product.unsupported().get(Feature.TLS);
+        }
         return reason == null && groups > MAX_PEER_GROUPS && !product.isLockstep()
                 ? "the adapter is tuned for at most " + MAX_PEER_GROUPS + " groups"
                 : reason;
@@ -47,6 +51,7 @@ record Cell(Suite suite, Load load, int groups, @Nullable StoreMode store) {
             return new Scenario(suite + "-" + (load.isRead() ? reads : store), load.label());
         }
         return new Scenario(
-                suite == Suite.GROUPS ? groups + "-groups" : suite.toString(), load.label());
+                suite.requires() == Feature.GROUPS ? groups + "-" + suite : suite.toString(),
+                load.label());
     }
 }

@@ -6,6 +6,7 @@ import dev.lockstep.raft.benchmarks.replication.load.Load;
 import dev.lockstep.raft.benchmarks.replication.load.Route;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +25,7 @@ final class Plan {
     List<Product> systems = new ArrayList<>(Product.defaults());
 
     @Option(names = "--suites", split = ",", description = "Groups of measurements.")
-    List<Suite> suites = new ArrayList<>(List.of(Suite.values()));
+    List<Suite> suites = new ArrayList<>(EnumSet.complementOf(EnumSet.of(Suite.TLS_GROUPS)));
 
     @Option(
             names = "--cells",
@@ -132,7 +133,7 @@ final class Plan {
             case SESSIONS, FOLLOWER, SPREAD ->
                     Stream.concat(
                             busyCells.stream().map(load -> new Cell(Suite.WRITES, load)), own);
-            case GROUPS ->
+            case GROUPS, TLS_GROUPS ->
                     own.flatMap(
                             cell ->
                                     groups.stream()
@@ -160,7 +161,8 @@ final class Plan {
             case SESSIONS -> busyCells.stream().map(load -> load.via(Route.SESSION));
             case FOLLOWER -> busyCells.stream().map(load -> load.via(Route.FOLLOWER));
             case SPREAD -> busyCells.stream().map(load -> load.via(Route.SPREAD));
-            case GROUPS -> busyCells.stream().map(load -> load.via(Route.GROUP_LEADERS));
+            case GROUPS, TLS_GROUPS ->
+                    busyCells.stream().map(load -> load.via(Route.GROUP_LEADERS));
             case READS -> reads.stream().map(Load::reads);
             case OPEN_LOOP -> rates.stream().map(Load::openLoop);
             case TLS, FIVE_NODES, DELAY -> variantCells.stream();

@@ -18,6 +18,7 @@ enum Suite {
     OPEN_LOOP,
     ROCKSDB,
     TLS,
+    TLS_GROUPS,
     FIVE_NODES,
     DELAY,
     START,
@@ -26,7 +27,7 @@ enum Suite {
     Topology topology(int groups, @Nullable StoreMode store) {
         return new Topology(
                 this == FIVE_NODES ? 5 : 3,
-                this == TLS,
+                this == TLS || this == TLS_GROUPS,
                 Duration.ofMillis(this == DELAY ? 10 : 0),
                 groups,
                 store);
@@ -37,7 +38,7 @@ enum Suite {
             case READS -> Feature.READS;
             case SESSIONS -> Feature.SESSIONS;
             case FOLLOWER, SPREAD -> Feature.FORWARDING;
-            case GROUPS -> Feature.GROUPS;
+            case GROUPS, TLS_GROUPS -> Feature.GROUPS;
             case TLS -> Feature.TLS;
             case DELAY -> Feature.DELAY;
             default -> Feature.WRITES;

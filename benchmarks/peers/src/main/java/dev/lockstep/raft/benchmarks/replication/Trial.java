@@ -61,6 +61,9 @@ record Trial(Cluster cluster, Cell cell, int round, Duration length, Supplier<Du
         double coreSeconds = result.seconds() * Runtime.getRuntime().availableProcessors();
         values.put(Metric.OTHERS, 100 * Math.max(0, others.toNanos() / 1e9) / coreSeconds);
         if (CpuTime.PER_THREAD) {
+            values.put(
+                    Metric.BUSIEST_THREAD,
+                    cpu.busiestThread().toNanos() / 1e3 / result.operations());
             values.put(Metric.JIT, cpu.compilingPercent());
         }
         return values;

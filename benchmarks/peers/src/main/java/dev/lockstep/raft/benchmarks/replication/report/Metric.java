@@ -9,6 +9,9 @@ import java.util.Locale;
  * JIT compilers, but not the proxies. The compilers' share of it is known only on Linux. Allocation
  * includes the command and the load generator, and is omitted if the JDK has no such counter.
  * Failed operations and unknown outcomes have no latency.
+ *
+ * <p>The busiest thread excludes the compilers, and is known only on Linux. Its time bounds the
+ * throughput however many cores there are, if the batches stay as large.
  */
 public enum Metric {
     THROUGHPUT("ops/s", "Operations per second"),
@@ -16,6 +19,7 @@ public enum Metric {
     P99("p99 ms", "p99 latency in ms"),
     P999("p99.9 ms", "p99.9 latency in ms"),
     CPU("CPU us/op", "CPU per operation in µs, all nodes"),
+    BUSIEST_THREAD("thread us/op", "CPU per operation in µs, busiest thread of any node"),
     ALLOCATION("heap B/op", "Heap bytes allocated per operation, all nodes"),
     JIT("JIT %", "Percent of the CPU time in JIT compiler threads"),
     OTHERS("others %", "Percent of the machine used by the resting clusters"),
