@@ -14,6 +14,7 @@ import dev.lockstep.raft.spi.Lane;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * Charges the messages that the transport's thread queues for a core loop. The transport first
@@ -22,7 +23,7 @@ import java.util.List;
  * outcome unknown.
  */
 public final class InboundLimiter {
-    /** Control messages always pass until one loop has this backlog of them: 8,192 messages. */
+    /** Control messages always pass until the host has this backlog of them: 8,192 messages. */
     static final int MIN_CONTROL_BYTES = 1 << 20;
 
     /** A smaller backlog is normal, and never slows the peers. */
@@ -31,6 +32,7 @@ public final class InboundLimiter {
     private static final int OVERHEAD_BYTES = 128;
 
     private final MemoryBudget budget;
+    private final List<InboundLimiter> ofHost;
     private final MemoryBudget.Account control;
     private final MemoryBudget.Account data;
 
@@ -39,10 +41,22 @@ public final class InboundLimiter {
 
     private long deliveredDataBytes;
 
+    /** Creates the limiter of a host's first loop. */
     public InboundLimiter(MemoryBudget budget) {
+        this(budget, new CopyOnWriteArrayList<>());
+    }
+
+    private InboundLimiter(MemoryBudget budget, List<InboundLimiter> ofHost) {
+        this.ofHost = ofHost;
         this.budget = budget;
         this.control = budget.account(MemoryUse.INCOMING);
         this.data = budget.account(MemoryUse.INCOMING);
+        ofHost.add(this);
+    }
+
+    /** Creates a limiter that shares this one's minimum backlogs. */
+    public InboundLimiter forAnotherLoop() {
+        return new InboundLimiter(budget, ofHost);
     }
 
     /** Estimates the memory that a queued message uses. */
@@ -76,13 +90,35 @@ public final class InboundLimiter {
         boolean isControl = Lane.of(message) == Lane.CONTROL;
         MemoryBudget.Account account = isControl ? control : data;
         boolean admitted =
-                account.bytes() < (isControl ? MIN_CONTROL_BYTES : MIN_BACKLOG_BYTES)
+                hasShareOfMinimum(isControl)
                         || account.fits(bytes)
+                        || isHostBelowMinimum(isControl)
                         || (isNeverResent(message) && budget.freeBytes(MemoryUse.INCOMING) > 0);
         if (admitted) {
             account.charge(bytes);
         }
         return admitted;
+    }
+
+    /** Returns whether this loop's own share is left, which no stalled loop can take. */
+    private boolean hasShareOfMinimum(boolean isControl) {
+        return heldBytes(isControl) * ofHost.size() < minimumBytes(isControl);
+    }
+
+    private boolean isHostBelowMinimum(boolean isControl) {
+        long bytes = 0;
+        for (InboundLimiter each : ofHost) {
+            bytes += each.heldBytes(isControl);
+        }
+        return bytes < minimumBytes(isControl);
+    }
+
+    private long heldBytes(boolean isControl) {
+        return (isControl ? control : data).bytes();
+    }
+
+    private static int minimumBytes(boolean isControl) {
+        return isControl ? MIN_CONTROL_BYTES : MIN_BACKLOG_BYTES;
     }
 
     private static boolean isNeverResent(Message message) {
@@ -91,8 +127,7 @@ public final class InboundLimiter {
 
     /** Returns whether the queue could not double without dropping messages. */
     public boolean isBacklogged() {
-        long held = data.bytes();
-        return held >= MIN_BACKLOG_BYTES && !data.fits(held);
+        return !hasShareOfMinimum(false) && !data.fits(data.bytes()) && !isHostBelowMinimum(false);
     }
 
     /** Records that a message has left the queue and waits for its group's turn. */

@@ -47,8 +47,8 @@ import org.slf4j.Logger;
  * <p>With thousands of active groups there is little to merge within a group, so the loop visits
  * each as rarely as it can. An event that nothing waits for, such as a follower's completed sync,
  * is left for the group's next turn. Leaders align their heartbeats, so the loop sets one timer per
- * interval and sends one frame per peer. While the loop is <em>busy</em>, because many of its
- * groups write, leaders defer appends and followers wake their apply threads less often.
+ * interval and sends one frame per peer. While the loop is <em>busy</em>, because many of the
+ * host's groups write, leaders defer appends and followers wake their apply threads less often.
  */
 public final class CoreLoop implements CoreScheduler {
     private static final Logger LOG = Loggers.of(CoreLoop.class);
@@ -56,7 +56,7 @@ public final class CoreLoop implements CoreScheduler {
     /** The most mailbox tasks that run before effects are drained. */
     private static final int BATCH = 1024;
 
-    /** The heartbeats and elections of fewer groups cannot keep a loop overloaded. */
+    /** The heartbeats and elections of fewer groups cannot keep a host overloaded. */
     private static final int MANY_REPLICAS = 32;
 
     private final Clock clock;
@@ -85,9 +85,6 @@ public final class CoreLoop implements CoreScheduler {
 
     /** The turn of each open replica. All loops of a host share one table. */
     private final Map<Long, GroupTurn> owners;
-
-    /** The number of this loop's entries in {@link #owners}. */
-    private int replicas;
 
     /** Whether queued messages await {@link #endOfBatch}. Confined to the transport's loop. */
     private boolean hasUnannouncedMessages;
@@ -144,13 +141,16 @@ public final class CoreLoop implements CoreScheduler {
         this.cache = new EntryCacheLimiter(memory, this::post);
         this.budget = budget;
         this.clock = clock;
-        this.infoLimit = new LogRateLimiter(clock::nanoTime);
-        this.warningLimit = new LogRateLimiter(clock::nanoTime);
+        this.infoLimit =
+                firstLoop == null ? new LogRateLimiter(clock::nanoTime) : firstLoop.infoLimit;
+        this.warningLimit =
+                firstLoop == null ? new LogRateLimiter(clock::nanoTime) : firstLoop.warningLimit;
         this.transport = transport;
         this.metrics = metrics;
         this.isMeasured = metrics != RaftMetrics.NONE;
         this.failureDetector = failureDetector.apply(this);
-        this.inbound = new InboundLimiter(budget);
+        this.inbound =
+                firstLoop == null ? new InboundLimiter(budget) : firstLoop.inbound.forAnotherLoop();
         this.first = firstLoop == null ? this : firstLoop;
         this.shared = first == this ? new SharedAccounts(budget, threadSafeTimer) : first.shared;
         this.owners = first == this ? new ConcurrentHashMap<>() : first.owners;
@@ -295,18 +295,18 @@ public final class CoreLoop implements CoreScheduler {
     /** Starts to route a group's messages to the turn of its open replica. */
     public void register(long group, GroupTurn turn) {
         owners.put(group, turn);
-        replicas++;
     }
 
     public void unregister(long group, GroupTurn turn) {
-        if (owners.remove(group, turn)) {
-            replicas--;
-        }
+        owners.remove(group, turn);
     }
 
-    /** Returns whether this loop has enough groups to need protection from election storms. */
+    /**
+     * Returns whether the host has enough groups to need protection from election storms. Its loops
+     * may all share one CPU.
+     */
     public boolean hasManyReplicas() {
-        return replicas >= MANY_REPLICAS;
+        return owners.size() >= MANY_REPLICAS;
     }
 
     /** Returns the host's loop on which the group's replica is open, or null. Thread-safe. */

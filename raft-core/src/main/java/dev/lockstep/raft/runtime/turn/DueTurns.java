@@ -35,11 +35,16 @@ public final class DueTurns {
 
     void countWrite(long nowNanos) {
         if (++writesInBatch >= MANY_GROUPS) {
-            busyUntilNanos = nowNanos + BUSY_NANOS;
+            markBusy(nowNanos);
         }
     }
 
-    /** Returns whether many groups have just written in one batch. Heartbeats do not count. */
+    /** Notes that many groups have written together, on this loop or across the host. */
+    public void markBusy(long nowNanos) {
+        busyUntilNanos = nowNanos + BUSY_NANOS;
+    }
+
+    /** Returns whether many groups have just written together. Heartbeats do not count. */
     public boolean isBusy(long nowNanos) {
         return nowNanos < busyUntilNanos;
     }

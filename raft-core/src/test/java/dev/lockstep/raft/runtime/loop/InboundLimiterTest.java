@@ -8,6 +8,10 @@ import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.MemoryUse;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class InboundLimiterTest {
@@ -33,6 +37,23 @@ class InboundLimiterTest {
         assertThat(fill(FORWARD, InboundLimiter.bytesOf(FORWARD))).isBetween(8, 11);
         assertThat(fill(HEARTBEAT, InboundLimiter.bytesOf(HEARTBEAT))).isEqualTo(8192);
         assertThat(budget.usedBytes()).isLessThan(20 << 20);
+    }
+
+    @Test
+    void loopsShareTheMinimumAndAStalledOneLeavesEachItsPart() {
+        List<InboundLimiter> others = Stream.generate(limiter::forAnotherLoop).limit(31).toList();
+        budget.account(MemoryUse.INCOMING).charge(32 << 20);
+
+        assertThat(fill(HEARTBEAT, 128)).isEqualTo(8192);
+        assertThat(limiter.tryAcquire(SnapshotChunk.NONE, 128 << 10)).isTrue();
+        assertThat(limiter.isBacklogged()).as("one busy loop may use the whole minimum").isFalse();
+        assertThat(fill(SnapshotChunk.NONE, 1 << 10)).isEqualTo(128);
+        assertThat(limiter.isBacklogged()).isTrue();
+        for (InboundLimiter other : others) {
+            assertThat(other.isBacklogged()).isFalse();
+            assertThat(IntStream.range(0, 1000).filter(i -> other.tryAcquire(HEARTBEAT, 128)))
+                    .hasSize(8192 / 32);
+        }
     }
 
     @Test
