@@ -138,10 +138,16 @@ final class ApplyTracker implements Applier.Listener {
     /** Reports progress. Called on the apply thread. */
     @Override
     public void applied(long index) {
-        turn.submit(new Report(index));
+        Report report = new Report(index);
+        turn.submit(report);
         // Published after the post, so that a request made on seeing this index is handled after
         // the replica has learned it.
         view.applied(index);
+        // awaitSubmitted writes awaitedIndex and then reads the view. This does the reverse, so
+        // at least one of the two sees the other's write and wakes the loop.
+        if (!report.awaited && index <= awaitedIndex) {
+            turn.post(() -> {});
+        }
     }
 
     @Override
