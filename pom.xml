@@ -89,6 +89,7 @@
         <jedis.version>7.1.0</jedis.version>
         <junit.version>6.1.3</junit.version>
         <lettuce.version>7.1.0.RELEASE</lettuce.version>
+        <lincheck.version>3.7</lincheck.version>
         <fabric8.version>7.3.1</fabric8.version>
         <snakeyaml.version>2.5</snakeyaml.version>
 

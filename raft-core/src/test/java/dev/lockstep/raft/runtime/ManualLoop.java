@@ -2,15 +2,17 @@ package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.spi.EventLoop;
 import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** A loop that runs its tasks only when the test says so. */
+/** A loop that runs its tasks only when the test says so. Any thread may add a task. */
 public final class ManualLoop implements EventLoop {
-    private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final ArrayDeque<Runnable> timers = new ArrayDeque<>();
 
     @Override
     public void execute(Runnable task) {
-        tasks.addLast(task);
+        tasks.add(task);
     }
 
     public void runAll() {

@@ -35,7 +35,7 @@ class AppendThrottleTest {
     private final CoreLoop loop =
             RecordingTransport.coreLoop(Clock.SYSTEM, new ArrayList<>(), RaftMetrics.NONE);
 
-    private static RaftCore follower() {
+    static RaftCore follower() {
         var founding =
                 new Founding(new UUID(3, 3), Membership.ofVoters(List.of(SELF, LEADER)), true);
         var recovered =
