@@ -13,12 +13,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Measures how long each peer takes to respond to one core loop, including the queues at both ends,
- * and derives the factor by which a replica stretches its timeouts. With fixed timeouts, overloaded
- * hosts abandon elections and leaders whose responses are still queued, which adds more load.
+ * Measures how long each peer takes to respond to some core loops, including the queues at both
+ * ends, and derives the factor by which a replica stretches its timeouts. With fixed timeouts,
+ * overloaded hosts abandon elections and leaders whose responses are still queued, which adds more
+ * load.
  *
  * <p>Only a response that arrives late counts. Silence does not, so a dead or partitioned peer is
- * detected as fast as before. Confined to the core loop.
+ * detected as fast as before. Thread-safe.
  *
  * <p>A follower uses its leader's response time, and the other roles use that of the fastest
  * quorum. Heartbeats slow down to no fewer than two per election timeout, and a queued one is
@@ -67,7 +68,7 @@ public final class PeerDelays {
     private final Map<NodeId, Peer> peers = new HashMap<>();
 
     /** When the last slowdown of any peer ends. */
-    private long expiresNanos = Long.MIN_VALUE;
+    private volatile long expiresNanos = Long.MIN_VALUE;
 
     /**
      * Creates an instance without measurements.
@@ -79,7 +80,7 @@ public final class PeerDelays {
     }
 
     /** Returns whether the caller must now send a probe to the peer. */
-    public boolean startProbe(NodeId node, long nowNanos, long timeoutNanos) {
+    public synchronized boolean startProbe(NodeId node, long nowNanos, long timeoutNanos) {
         Peer peer = peers.get(node);
         if (peer == null && isConnected(node)) {
             peer = new Peer(nowNanos);
@@ -93,7 +94,8 @@ public final class PeerDelays {
     }
 
     /** Records the response to a request that was sent at the given time. */
-    public void responded(NodeId node, long sentNanos, long nowNanos, long timeoutNanos) {
+    public synchronized void responded(
+            NodeId node, long sentNanos, long nowNanos, long timeoutNanos) {
         Peer peer = peers.get(node);
         if (peer == null || sentNanos < peer.sinceNanos || sentNanos > nowNanos) {
             return;
@@ -131,7 +133,7 @@ public final class PeerDelays {
     }
 
     /** Discards a peer's measurements, because its connection has ended or is new. */
-    public void forget(NodeId node) {
+    public synchronized void forget(NodeId node) {
         peers.remove(node);
     }
 
@@ -165,7 +167,7 @@ public final class PeerDelays {
         return quorum == Long.MAX_VALUE ? 1 : (int) quorum;
     }
 
-    private int slowdown(NodeId node, long nowNanos) {
+    private synchronized int slowdown(NodeId node, long nowNanos) {
         Peer peer = peers.get(node);
         return peer == null || nowNanos >= peer.expiresNanos ? 1 : peer.slowdown;
     }

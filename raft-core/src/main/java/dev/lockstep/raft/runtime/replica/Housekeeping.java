@@ -132,7 +132,7 @@ public final class Housekeeping {
     private void probe(NodeId node, long now) {
         long timeoutNanos = driver.options().electionTimeout().toNanos();
         if (!node.equals(core.self().node())
-                && peers().delays().startProbe(node, now, timeoutNanos)) {
+                && context.coreLoop().delays().startProbe(node, now, timeoutNanos)) {
             sender.sendSoon(Outbox.anyOn(node), new RequestLogTime(now));
         }
     }

@@ -182,7 +182,7 @@ final class ReplicaMessages {
         } else if (message instanceof LogTimeReply reply) {
             long now = loop.clock().nanoTime();
             long timeoutNanos = driver.options().electionTimeout().toNanos();
-            loop.peers().delays().responded(from.node(), reply.sentNanos(), now, timeoutNanos);
+            loop.delays().responded(from.node(), reply.sentNanos(), now, timeoutNanos);
             if (!admin.onReply(from, reply)) {
                 logTime.onReply(from, reply);
             }

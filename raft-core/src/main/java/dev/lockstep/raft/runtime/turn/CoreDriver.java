@@ -255,7 +255,7 @@ public final class CoreDriver implements OptionsSource {
     }
 
     public void updateSlowdown(long now) {
-        core.slowdown(loop.peers().delays().slowdown(core, context.view().configuration(), now));
+        core.slowdown(loop.delays().slowdown(core, context.view().configuration(), now));
     }
 
     /** Reads both clocks together, or the time between the readings would count as an offset. */

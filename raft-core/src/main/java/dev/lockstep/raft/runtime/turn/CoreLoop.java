@@ -18,6 +18,7 @@ import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.monitor.LogRateLimiter;
+import dev.lockstep.raft.runtime.monitor.PeerDelays;
 import dev.lockstep.raft.runtime.queue.ApplyWakeups;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Envelope;
@@ -85,6 +86,9 @@ public final class CoreLoop implements CoreScheduler {
 
     /** The turn of each open replica. All loops of a host share one table. */
     private final Map<Long, GroupTurn> owners;
+
+    /** The number of this loop's entries in {@link #owners}. */
+    private int replicas;
 
     /** Whether queued messages await {@link #endOfBatch}. Confined to the transport's loop. */
     private boolean hasUnannouncedMessages;
@@ -295,10 +299,13 @@ public final class CoreLoop implements CoreScheduler {
     /** Starts to route a group's messages to the turn of its open replica. */
     public void register(long group, GroupTurn turn) {
         owners.put(group, turn);
+        replicas++;
     }
 
     public void unregister(long group, GroupTurn turn) {
-        owners.remove(group, turn);
+        if (owners.remove(group, turn)) {
+            replicas--;
+        }
     }
 
     /**
@@ -307,6 +314,15 @@ public final class CoreLoop implements CoreScheduler {
      */
     public boolean hasManyReplicas() {
         return owners.size() >= MANY_REPLICAS;
+    }
+
+    /**
+     * Returns the peers' response times. A loop with many groups can be overloaded by itself, and
+     * so measures its own. The others share those of the first loop: separately, they would probe
+     * too rarely to follow a delay, and together too often.
+     */
+    public PeerDelays delays() {
+        return (replicas >= MANY_REPLICAS ? peers : first.peers).delays();
     }
 
     /** Returns the host's loop on which the group's replica is open, or null. Thread-safe. */

@@ -50,7 +50,7 @@ public final class PeerConnections {
         return version;
     }
 
-    public PeerDelays delays() {
+    PeerDelays delays() {
         return delays;
     }
 }
