@@ -14,7 +14,12 @@ record Summary(List<Table> tables) {
         text.append(new Ratios(tables).markdown());
         Stream.concat(
                         HEADLINE.stream(),
-                        Stream.of(Metric.ALLOCATION, Metric.ERRORS, Metric.JIT, Metric.DOWNTIME))
+                        Stream.of(
+                                Metric.BUSIEST_THREAD,
+                                Metric.ALLOCATION,
+                                Metric.ERRORS,
+                                Metric.JIT,
+                                Metric.DOWNTIME))
                 .forEach(metric -> text.append(bySystem(metric)));
         String notes =
                 tables.stream().flatMap(Summary::notes).distinct().collect(Collectors.joining());
