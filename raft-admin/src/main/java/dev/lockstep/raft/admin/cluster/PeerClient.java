@@ -2,11 +2,14 @@ package dev.lockstep.raft.admin.cluster;
 
 import com.google.gson.Gson;
 import dev.lockstep.raft.model.LogText;
+import dev.lockstep.raft.transport.netty.platform.SharedPool;
 import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
@@ -197,6 +200,9 @@ public final class PeerClient implements AutoCloseable {
                     new Bootstrap()
                             .group(loop)
                             .channel(NioSocketChannel.class)
+                            .option(
+                                    ChannelOption.ALLOCATOR,
+                                    SharedPool.replaceDefault(ByteBufAllocator.DEFAULT))
                             .handler(
                                     new ChannelInitializer<Channel>() {
                                         @Override

@@ -2,9 +2,11 @@ package dev.lockstep.raft.admin.http;
 
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.spi.FileDescriptors;
+import dev.lockstep.raft.transport.netty.platform.SharedPool;
 import dev.lockstep.raft.transport.netty.platform.SocketBackend;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
@@ -125,6 +127,9 @@ public final class HttpServer implements AutoCloseable {
                         .channel(SocketBackend.serverChannel())
                         .option(ChannelOption.SO_REUSEADDR, true)
                         .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
+                        .childOption(
+                                ChannelOption.ALLOCATOR,
+                                SharedPool.replaceDefault(ByteBufAllocator.DEFAULT))
                         .childHandler(
                                 new ChannelInitializer<Channel>() {
                                     @Override

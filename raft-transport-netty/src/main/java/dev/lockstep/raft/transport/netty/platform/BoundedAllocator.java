@@ -35,7 +35,7 @@ public final class BoundedAllocator extends PooledByteBufAllocator {
     public static ByteBufAllocator forLimit(long limitBytes) {
         return limitBytes < AMPLE_LIMIT_BYTES
                 ? new BoundedAllocator(limitBytes)
-                : PooledByteBufAllocator.DEFAULT;
+                : SharedPool.INSTANCE;
     }
 
     /** Allocates a buffer for frames that may wait a long time for their socket. */

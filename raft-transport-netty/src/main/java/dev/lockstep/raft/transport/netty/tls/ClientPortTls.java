@@ -2,6 +2,7 @@ package dev.lockstep.raft.transport.netty.tls;
 
 import dev.lockstep.raft.spi.PortCertificates;
 import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
+import dev.lockstep.raft.transport.netty.platform.SharedPool;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
@@ -154,7 +155,9 @@ public final class ClientPortTls {
     public SslHandler handler(Channel channel, Executor work) {
         // OpenSSL needs direct buffers for each call, even if the channel allocates only heap.
         ByteBufAllocator allocator =
-                channel.alloc().isDirectBufferPooled() ? channel.alloc() : BoundedAllocator.SHARED;
+                channel.alloc().isDirectBufferPooled()
+                        ? SharedPool.replaceDefault(channel.alloc())
+                        : BoundedAllocator.SHARED;
         SslHandler handler = new QuietSslHandler(current.context.newEngine(allocator), work);
         handler.setHandshakeTimeoutMillis(0);
         handler.setWrapDataSize(RECORD_BYTES);

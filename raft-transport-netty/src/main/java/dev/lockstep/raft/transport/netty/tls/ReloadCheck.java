@@ -1,5 +1,6 @@
 package dev.lockstep.raft.transport.netty.tls;
 
+import dev.lockstep.raft.transport.netty.platform.SharedPool;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.SslContext;
@@ -131,6 +132,8 @@ final class ReloadCheck {
     private static @Nullable Throwable handshake(SslContext dialling, SslContext accepting) {
         EmbeddedChannel client = new EmbeddedChannel();
         EmbeddedChannel server = new EmbeddedChannel();
+        client.config().setAllocator(SharedPool.replaceDefault(client.alloc()));
+        server.config().setAllocator(SharedPool.replaceDefault(server.alloc()));
         try {
             server.pipeline().addLast(accepting.newHandler(server.alloc()));
             client.pipeline().addLast(dialling.newHandler(client.alloc()));
