@@ -9,7 +9,7 @@ import org.slf4j.MDC;
 import org.slf4j.event.Level;
 
 /**
- * Writes a group's log messages with the node, group and term in the MDC. The groups of a core loop
+ * Writes a group's log messages with the node, group and term in the MDC. The groups of a host
  * share its rate limits. Thread-safe.
  */
 public final class GroupLogger {
@@ -80,7 +80,7 @@ public final class GroupLogger {
             LogRateLimiter limit,
             String format,
             @Nullable Object[] arguments) {
-        if (!isEnabled(log, level) || !limit.tryAcquire()) {
+        if (!isEnabled(log, level) || !limit.tryAcquire(level == Level.ERROR)) {
             return;
         }
         MDC.put("raft.node", node.value());

@@ -18,13 +18,16 @@ public final class LogRateLimiter {
     private long startNanos;
     private int lines;
 
+    /** Counted apart, so that many warnings hide no halt. */
+    private int errors;
+
     public LogRateLimiter(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
     }
 
     /** Returns whether a message may be logged, and warns when the first is suppressed. */
-    boolean tryAcquire() {
-        int line = count();
+    boolean tryAcquire(boolean isError) {
+        int line = count(isError);
         if (line == MAX_PER_SECOND + 1) {
             LOG.warn(
                     "More than {} log messages about groups in one second; "
@@ -35,12 +38,13 @@ public final class LogRateLimiter {
         return line <= MAX_PER_SECOND;
     }
 
-    private synchronized int count() {
+    private synchronized int count(boolean isError) {
         long now = nanoTime.getAsLong();
-        if (lines == 0 || now - startNanos >= SECOND_NANOS) {
+        if (lines + errors == 0 || now - startNanos >= SECOND_NANOS) {
             startNanos = now;
             lines = 0;
+            errors = 0;
         }
-        return ++lines;
+        return isError ? ++errors : ++lines;
     }
 }
