@@ -95,7 +95,7 @@ final class RowHashCache {
             long freeBytes = heap.maxMemory() - heap.totalMemory() + heap.freeMemory();
             long maxBytes = Math.min(MAX_BYTES, Math.min(heap.maxMemory() / 16, freeBytes / 4));
             int grown = (int) Math.min(longs * GROWTH, maxBytes / Long.BYTES);
-            if (grown > longs) {
+            if (grown > longs + longs / 4) { // the free heap fluctuates
                 table = new SoftReference<>(new long[grown]);
             }
             missesLeft.set((int) (Math.max(grown, longs) / 2));

@@ -160,9 +160,9 @@ final class TableCheck {
         long newFailures = failures.stream().filter(this::isNew).count();
         // A decoder that has become stricter also answers for the rows that were never tried.
         boolean isStricter =
-                evidence.example() != null && RowFailure.of(tables, evidence.example()) != null;
-        long readRows =
-                sample.rows().stream().filter(row -> evidence.wasDecoded(row, isStricter)).count();
+                earlier != Coverage.SOME
+                        && evidence.example() != null
+                        && RowFailure.of(tables, evidence.example()) != null;
         long lostRows =
                 failures.stream()
                         .filter(
@@ -170,6 +170,7 @@ final class TableCheck {
                                         !each.mayBeOneWay()
                                                 && evidence.wasDecoded(each.row(), isStricter))
                         .count();
+        long readRows = sampled - failures.size() + lostRows;
         boolean losesMany = lostRows > 0 && lostRows * TOLERATED_ONE_IN >= readRows;
         boolean formatFails = hasChangedFormat && newFailures > 0;
         return switch (earlier) {
