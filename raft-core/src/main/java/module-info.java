@@ -46,6 +46,7 @@ module dev.lockstep.raft.core {
             dev.lockstep.raft.coordination,
             dev.lockstep.raft.jackson,
             dev.lockstep.raft.metrics.micrometer,
+            dev.lockstep.raft.rocksdb,
             dev.lockstep.raft.storage.tools,
             dev.lockstep.raft.testkit;
     exports dev.lockstep.raft.runtime.subscription to

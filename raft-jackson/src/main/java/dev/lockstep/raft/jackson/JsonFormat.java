@@ -11,7 +11,6 @@ import com.fasterxml.jackson.core.StreamWriteConstraints;
 import com.fasterxml.jackson.core.StreamWriteFeature;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
-import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.DescribedFormat;
 import dev.lockstep.raft.spi.FormatChange;
@@ -145,21 +144,8 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
     }
 
     @Override
-    public T decode(Payload payload) {
-        if (purpose == Purpose.REQUEST && UntrustedInput.fitsRequest(payload)) {
-            try {
-                return UntrustedInput.decode(() -> parse(payload));
-            } catch (IllegalArgumentException e) {
-                if (UntrustedInput.isInRequest(payload)) { // too slow to ask first
-                    throw e;
-                }
-            }
-        }
-        return parse(payload);
-    }
-
     @SuppressWarnings("unchecked") // the shape is that of T
-    private T parse(Payload payload) {
+    public T decode(Payload payload) {
         Object plain = purpose == Purpose.STATE ? null : PlainReader.read(shape, payload);
         if (plain != null) {
             return (T) plain;

@@ -80,8 +80,7 @@ class RequestLimitsTest {
     }
 
     @Test
-    void stateMachineThatDecodesLateRefusesTheSameRequestsButReadsItsRows() {
-        Payload row = pay("1E+2000", 2);
+    void stateMachineThatDecodesLateRefusesTheSameRequests() {
         StateMachine machine =
                 new StateMachine() {
                     @Override
@@ -91,12 +90,11 @@ class RequestLimitsTest {
 
                     @Override
                     public Payload query(Payload request) {
-                        BigDecimal stored = JSON.decode(row).amount();
                         try {
                             return JSON.encode(
                                     JSON.decode(request.from(request.byteAt(0) == '#' ? 1 : 0)));
                         } catch (IllegalArgumentException e) {
-                            return Payload.of("invalid beside " + stored);
+                            return Payload.of("invalid");
                         }
                     }
 
@@ -112,10 +110,8 @@ class RequestLimitsTest {
             RaftGroup group = cluster.host("n1").open("g", List.of(NodeId.of("n1")), machine);
             Payload hostile = Payload.of("#" + pay("1E+999999999", 2).asString());
 
-            assertThat(group.propose(hostile).join().asString())
-                    .isEqualTo("invalid beside 1E+2000");
-            assertThat(group.read(hostile.from(1)).join().asString())
-                    .isEqualTo("invalid beside 1E+2000");
+            assertThat(group.propose(hostile).join().asString()).isEqualTo("invalid");
+            assertThat(group.read(hostile.from(1)).join().asString()).isEqualTo("invalid");
             assertThat(JSON.decode(hostile.from(1)).amount().scale()).isEqualTo(-999999999);
         }
     }

@@ -2,6 +2,7 @@ package dev.lockstep.raft.rocksdb;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.DescribedFormat;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -157,11 +158,21 @@ public final class Table<K, V> {
     }
 
     K decodeKey(byte[] key) {
-        return keys.decode(Payload.wrap(key).from(prefix.length));
+        return decodeStored(keys, Payload.wrap(key).from(prefix.length));
     }
 
     V decodeValue(byte[] value) {
-        return values.decode(Payload.wrap(value));
+        return decodeStored(values, Payload.wrap(value));
+    }
+
+    /** Decodes without the limits for requests, because a table must read all that it stores. */
+    private static <T> T decodeStored(Codec<T> codec, Payload stored) {
+        boolean outer = UntrustedInput.mark(false);
+        try {
+            return codec.decode(stored);
+        } finally {
+            UntrustedInput.mark(outer);
+        }
     }
 
     Row<K, V> decode(Row<byte[], byte[]> row) {

@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.rocksdb.TableRecord.Coverage;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.DescribedFormat;
 import dev.lockstep.raft.spi.FormatChange;
 import dev.lockstep.raft.spi.RejectedValueException;
@@ -287,6 +288,21 @@ class NeverReadableRowsTest {
         database.close();
         assertThat(records).containsOnlyKeys("rows", "rows/coverage", "rows/sample");
         assertThat(TableRecord.decode(records.get("rows")).coverage()).isEqualTo(Coverage.SOME);
+    }
+
+    @Test
+    void rowsAreDecodedWithoutTheLimitsForRequests() throws IOException {
+        var table = table(Codec.of(Payload::of, bytes -> "limited: " + UntrustedInput.isCurrent()));
+        run(
+                table,
+                tx ->
+                        UntrustedInput.validate(
+                                () -> {
+                                    tx.put(table, 1L, "");
+                                    assertThat(tx.get(table, 1L)).isEqualTo("limited: false");
+                                    assertThat(UntrustedInput.isCurrent()).isTrue();
+                                }),
+                End.CLOSE);
     }
 
     @Test

@@ -163,14 +163,14 @@ final class ConcurrentQueries {
         // Many threads may be building results at once.
         ResultAccount account = read.account();
         account.charge(expectedBytes);
-        UntrustedInput.running(read.query());
+        boolean outer = UntrustedInput.mark(true);
         try {
             return Objects.requireNonNullElse(query.run(), Payload.EMPTY).compact();
         } catch (Throwable e) {
             read.fail(failureOf.apply(e));
             return null;
         } finally {
-            UntrustedInput.running(null);
+            UntrustedInput.mark(outer);
             account.release(expectedBytes);
         }
     }

@@ -149,9 +149,11 @@ final class QueryRunner {
                 }
                 return;
             }
-            UntrustedInput.running(question);
             PreparedQuery<Payload> prepared =
-                    question == null ? null : machine.prepareQuery(question);
+                    question == null
+                            ? null
+                            : UntrustedInput.<@Nullable PreparedQuery<Payload>>decode(
+                                    () -> machine.prepareQuery(question));
             if (prepared != null) {
                 submit(read, prepared, check);
                 return;
@@ -159,7 +161,9 @@ final class QueryRunner {
             Payload response =
                     question == null
                             ? read.inspect(applier.state())
-                            : Objects.requireNonNullElse(machine.query(question), Payload.EMPTY)
+                            : Objects.requireNonNullElse(
+                                            UntrustedInput.decode(() -> machine.query(question)),
+                                            Payload.EMPTY)
                                     .compact();
             if (question != null) {
                 hasCheapQueries = true;
@@ -173,8 +177,6 @@ final class QueryRunner {
                 JvmErrors.rethrow(e); // the result may have been lost on its way to the future
             }
             read.fail(applier.queryFailed(e));
-        } finally {
-            UntrustedInput.running(null);
         }
     }
 

@@ -1,67 +1,51 @@
 package dev.lockstep.raft.runtime.request;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
-import dev.lockstep.raft.model.Payload;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a codec that it decodes a caller's command or query, which a host can still refuse. Limits
- * against hostile input apply only then: a refusal of stored data would halt the replica.
+ * Tells a codec that it may be decoding a caller's input, so that its limits apply. That holds
+ * while a request is validated, and while it runs: a state machine may decode it only then and
+ * catch the refusal, which must be the same in every version. A table lifts the mark for its rows,
+ * because a refusal of stored data would halt the replica.
  *
  * <p>The mark belongs to the calling thread, because one codec can serve both commands and rows,
  * and the application's wrappers lie between the host and that codec.
  */
 public final class UntrustedInput {
-    private static final ThreadLocal<Boolean> CURRENT = ThreadLocal.withInitial(() -> false);
-    private static final ThreadLocal<@Nullable Payload> REQUEST = new ThreadLocal<>();
+    private static final ThreadLocal<boolean[]> CURRENT =
+            ThreadLocal.withInitial(() -> new boolean[1]);
 
     private UntrustedInput() {}
 
-    /**
-     * Names the command or query that this thread runs, or null at its end. A state machine that
-     * decodes it only then may catch the refusal, which must thus be the same in every version.
-     */
-    public static void running(@Nullable Payload request) {
-        REQUEST.set(request);
-    }
-
-    /** Returns whether the data is small enough to be a part of the running request. */
-    public static boolean fitsRequest(Payload data) {
-        Payload request = REQUEST.get();
-        return request != null && data.size() <= request.size();
-    }
-
-    /** Returns whether the running request contains the data. */
-    public static boolean isInRequest(Payload data) {
-        Payload request = REQUEST.get();
-        return request != null
-                && new String(request.toByteArray(), ISO_8859_1)
-                        .contains(new String(data.toByteArray(), ISO_8859_1));
-    }
-
-    /** Returns whether this thread is within {@link #decode} or {@link #validate}. */
+    /** Returns whether this thread has the mark. */
     public static boolean isCurrent() {
-        return CURRENT.get();
+        return CURRENT.get()[0];
+    }
+
+    /** Sets or lifts the mark, and returns its earlier value, which the caller must restore. */
+    public static boolean mark(boolean isUntrusted) {
+        boolean[] current = CURRENT.get();
+        boolean outer = current[0];
+        current[0] = isUntrusted;
+        return outer;
     }
 
     public static <T extends @Nullable Object> T decode(Supplier<T> decoding) {
-        Boolean outer = CURRENT.get();
-        CURRENT.set(true);
+        boolean outer = mark(true);
         try {
             return decoding.get();
         } finally {
-            CURRENT.set(outer);
+            mark(outer);
         }
     }
 
     public static void validate(Runnable validation) {
-        boolean unused =
-                decode(
-                        () -> {
-                            validation.run();
-                            return true;
-                        });
+        boolean outer = mark(true);
+        try {
+            validation.run();
+        } finally {
+            mark(outer);
+        }
     }
 }

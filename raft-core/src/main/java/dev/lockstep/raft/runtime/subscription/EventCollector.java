@@ -31,14 +31,14 @@ public final class EventCollector implements EventSink {
     /** Runs a command, and keeps its events unless it throws. */
     public Payload apply(StateMachine machine, Command command) {
         applying = Thread.currentThread().getId();
-        UntrustedInput.running(command.payload());
+        boolean outer = UntrustedInput.mark(true);
         try {
             Payload result = machine.apply(command, this);
             keepEvents(command);
             return result == null ? Payload.EMPTY : result.compact();
         } finally {
             applying = 0;
-            UntrustedInput.running(null);
+            UntrustedInput.mark(outer);
             current = null;
         }
     }
@@ -46,14 +46,14 @@ public final class EventCollector implements EventSink {
     /** Like {@link #apply}, but returns the encoder of the result. */
     public Supplier<Payload> applyLazily(LazyResults machine, Command command) {
         applying = Thread.currentThread().getId();
-        UntrustedInput.running(command.payload());
+        boolean outer = UntrustedInput.mark(true);
         try {
             Supplier<Payload> encoder = machine.applyLazily(command, this);
             keepEvents(command);
             return encoder;
         } finally {
             applying = 0;
-            UntrustedInput.running(null);
+            UntrustedInput.mark(outer);
             current = null;
         }
     }

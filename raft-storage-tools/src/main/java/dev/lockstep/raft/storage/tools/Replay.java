@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.Closeable;
 import java.io.IOException;
@@ -162,7 +163,8 @@ public final class Replay<C, Q, R> implements Closeable {
     /** Evaluates a query on the current state. */
     public R query(Q query) {
         replica.checkUsable();
-        Payload result = machine().query(codecs.queries().encode(query));
+        Payload result =
+                UntrustedInput.decode(() -> machine().query(codecs.queries().encode(query)));
         return codecs.results().decode(Objects.requireNonNullElse(result, Payload.EMPTY));
     }
 

@@ -312,7 +312,7 @@ final class ReplayedReplica<C, R> implements Closeable {
                         events.add(new PublishedEvent(topic, Payload.wrap(data.toByteArray())));
         Payload result = null;
         Throwable encodingFailure = null;
-        UntrustedInput.running(payload);
+        boolean outer = UntrustedInput.mark(true);
         try {
             if (entry.kind() == EntryKind.COMMAND && machine() instanceof LazyResults lazy) {
                 Supplier<Payload> encoder = lazy.applyLazily(command, sink);
@@ -341,7 +341,7 @@ final class ReplayedReplica<C, R> implements Closeable {
                     command,
                     e);
         } finally {
-            UntrustedInput.running(null);
+            UntrustedInput.mark(outer);
         }
         return new ReplayStep<>(
                 codecs,

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.Note;
@@ -77,7 +78,7 @@ final class OpenStore implements AutoCloseable {
     }
 
     Payload apply(Command command) {
-        return machine.apply(command, (topic, event) -> {});
+        return UntrustedInput.decode(() -> machine.apply(command, (topic, event) -> {}));
     }
 
     /** Applies and commits a batch. */

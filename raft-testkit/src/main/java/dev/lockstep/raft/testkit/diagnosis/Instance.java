@@ -1,6 +1,7 @@
 package dev.lockstep.raft.testkit.diagnosis;
 
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
@@ -61,7 +62,7 @@ final class Instance extends ForwardingMachine {
         Payload result =
                 call(
                         () -> "apply() of " + Values.command(command),
-                        () -> machine.apply(command, events));
+                        () -> UntrustedInput.decode(() -> machine.apply(command, events)));
         subject.applied(command, result);
         return result;
     }
@@ -85,7 +86,9 @@ final class Instance extends ForwardingMachine {
 
     @Override
     public Payload query(Payload query) {
-        return call(() -> "query() of " + Values.show(query), () -> machine.query(query));
+        return call(
+                () -> "query() of " + Values.show(query),
+                () -> UntrustedInput.decode(() -> machine.query(query)));
     }
 
     @Override

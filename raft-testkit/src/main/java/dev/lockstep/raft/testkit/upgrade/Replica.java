@@ -3,6 +3,7 @@ package dev.lockstep.raft.testkit.upgrade;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.runtime.apply.Wrappers;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.ComparableState;
@@ -78,7 +79,8 @@ final class Replica implements AutoCloseable {
 
     Output query(Payload query) {
         return call(
-                "query " + Values.show(query), () -> new Output(machine.query(query), List.of()));
+                "query " + Values.show(query),
+                () -> new Output(UntrustedInput.decode(() -> machine.query(query)), List.of()));
     }
 
     /** Returns the hashes that the state machine offers, which may be none. */
