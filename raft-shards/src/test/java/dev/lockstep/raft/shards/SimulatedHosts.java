@@ -124,6 +124,7 @@ final class SimulatedHosts {
         Machine machine = machines.get(node);
         machine.process =
                 new SimulatedProcess(time, machine.clock, SchedulingDelays.CALM, node, processes++);
+        int coreLoops = time.random().fork("core loops " + processes).pick(List.of(1, 2, 3, 8, 16));
         RaftHost.Builder builder =
                 RaftHost.builder()
                         .cluster(cluster)
@@ -138,7 +139,7 @@ final class SimulatedHosts {
                         .workers(machine.process)
                         .clock(machine.clock)
                         .seed(time.random().fork("host " + processes).nextLong())
-                        .coreThreads(1)
+                        .coreThreads(coreLoops)
                         .applyThreads(1)
                         .options(options)
                         .listener(invariants.listener(() -> machine.host));

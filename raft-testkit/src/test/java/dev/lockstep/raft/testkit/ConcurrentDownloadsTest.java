@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Test;
 class ConcurrentDownloadsTest {
     private static final long SECOND = 1_000_000_000;
     private static final int GROUPS = 24;
+    private static final List<Integer> CORE_LOOPS = List.of(8, 2, 16);
     private static final int STATE_BYTES = 100 << 10;
     private static final int BUDGET_BYTES = 4 << 20;
 
@@ -132,7 +133,7 @@ class ConcurrentDownloadsTest {
                         .workers(process)
                         .clock(clock)
                         .seed(i)
-                        .coreThreads(2)
+                        .coreThreads(CORE_LOOPS.get(i))
                         .applyThreads(1)
                         .memoryBytes(BUDGET_BYTES)
                         .options(

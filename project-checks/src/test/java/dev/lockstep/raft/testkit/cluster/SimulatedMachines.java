@@ -28,6 +28,7 @@ public final class SimulatedMachines implements Machines {
 
     private SimulatedMachines(long seed, boolean checksStateMachines) {
         environment = new SimulatedEnvironment(ids(NODES), seed);
+        environment.varyCoreLoops();
         this.checksStateMachines = checksStateMachines;
     }
 

@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A node's ports, files and clock, which outlast restarts, and its current process. */
 final class LocalNode implements Closeable {
+    private static final String JAVA_OPTIONS = "JAVA_TOOL_OPTIONS";
+
     private final String name;
     private final Path directory;
     private final FakeClock clock;
@@ -124,7 +126,18 @@ final class LocalNode implements Closeable {
         command.addAll(application.arguments(config));
         Map<String, String> environment = new HashMap<>(application.environment(config));
         clock.addTo(environment);
+        addJavaOptions(environment);
         process = NodeProcess.start(command, environment, log());
+    }
+
+    private void addJavaOptions(Map<String, String> environment) {
+        String added = System.getProperty("lockstep.process.java-options." + name);
+        if (added != null) {
+            String present =
+                    environment.getOrDefault(
+                            JAVA_OPTIONS, System.getenv().getOrDefault(JAVA_OPTIONS, ""));
+            environment.put(JAVA_OPTIONS, present + " " + added);
+        }
     }
 
     void wipe() {

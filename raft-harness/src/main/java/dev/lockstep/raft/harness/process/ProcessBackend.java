@@ -15,6 +15,9 @@ import java.util.List;
  *
  * <p>Nodes must not use TLS between each other. The proxies remove the addresses that Lockstep
  * hosts exchange in their handshake, with which they would bypass a partition.
+ *
+ * <p>The system property {@code lockstep.process.java-options.NODE} adds to the {@code
+ * JAVA_TOOL_OPTIONS} of the node with that name.
  */
 public final class ProcessBackend implements Backend {
     /** Creates the backend. */

@@ -37,10 +37,39 @@ class LocalNodeTest {
         }
     }
 
+    @Test
+    void javaOptionsAreAddedOnlyToTheNamedNode(@TempDir Path directory) throws Exception {
+        assumeTrue(NodeProcess.CAN_SIGNAL, "there is no shell");
+        String property = "lockstep.process.java-options.large";
+        System.setProperty(property, "-XX:ActiveProcessorCount=16");
+        try {
+            assertThat(outputOf("large", directory))
+                    .contains("[-Xmx64m -XX:ActiveProcessorCount=16]");
+            assertThat(outputOf("small", directory)).contains("[-Xmx64m]");
+        } finally {
+            System.clearProperty(property);
+        }
+    }
+
+    private static String outputOf(String name, Path directory) throws Exception {
+        try (LocalNode node = new LocalNode(name, directory)) {
+            node.start(new Script(), Map.of(name, node.raftAddress()));
+            Poll.until(
+                    "the script to start", () -> Files.readString(node.log()).contains("started"));
+            return Files.readString(node.log());
+        }
+    }
+
     private static final class Script implements Application {
         @Override
+        public Map<String, String> environment(NodeConfig node) {
+            return Map.of("JAVA_TOOL_OPTIONS", "-Xmx64m");
+        }
+
+        @Override
         public List<String> launcher(Version version) {
-            return List.of("/bin/sh", "-c", "(echo started; read line); exit 3");
+            return List.of(
+                    "/bin/sh", "-c", "(echo \"[$JAVA_TOOL_OPTIONS]\" started; read line); exit 3");
         }
 
         @Override

@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -288,6 +289,11 @@ public final class RaftCluster implements AutoCloseable {
             cuts.add(one, other);
             environment.cut(one, other);
         }
+    }
+
+    /** Adds settings to the hosts that start later, in a real cluster. */
+    void configureHosts(BiConsumer<NodeId, RaftHost.Builder> settings) {
+        ((RealEnvironment) environment).configureHosts(settings);
     }
 
     /** Drops the messages in one direction, in a simulated cluster. */

@@ -20,6 +20,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -37,6 +38,7 @@ final class RealEnvironment implements Environment {
     private final Map<NodeId, String> peers = new HashMap<>();
     private final Partitions cuts = new Partitions();
     private final Map<NodeId, SeverableTransport> transports = new ConcurrentHashMap<>();
+    private volatile BiConsumer<NodeId, RaftHost.Builder> settings = (node, builder) -> {};
 
     RealEnvironment(List<NodeId> nodes) throws IOException {
         directory = Files.createTempDirectory("lockstep-");
@@ -46,6 +48,11 @@ final class RealEnvironment implements Environment {
         ports.letHostsListen();
     }
 
+    /** Adds settings to the hosts that start later. */
+    void configureHosts(BiConsumer<NodeId, RaftHost.Builder> settings) {
+        this.settings = settings;
+    }
+
     @Override
     public RaftHost start(
             NodeId node, List<NodeId> listed, RaftOptions options, RaftListener listener)
@@ -53,17 +60,19 @@ final class RealEnvironment implements Environment {
         SeverableTransport transport =
                 new SeverableTransport(node, NettyTransport.plaintext(), cuts);
         transports.put(node, transport);
-        return RaftHost.builder()
-                .cluster("test")
-                .node(node.value())
-                .peers(listed.stream().map(peers::get).toArray(String[]::new))
-                .storage(
-                        FileStorage.in(directory.resolve(node.value()))
-                                .withSegmentBytes(SEGMENT_BYTES))
-                .transport(transport)
-                .options(options)
-                .listener(listener)
-                .start();
+        RaftHost.Builder builder =
+                RaftHost.builder()
+                        .cluster("test")
+                        .node(node.value())
+                        .peers(listed.stream().map(peers::get).toArray(String[]::new))
+                        .storage(
+                                FileStorage.in(directory.resolve(node.value()))
+                                        .withSegmentBytes(SEGMENT_BYTES))
+                        .transport(transport)
+                        .options(options)
+                        .listener(listener);
+        settings.accept(node, builder);
+        return builder.start();
     }
 
     @Override

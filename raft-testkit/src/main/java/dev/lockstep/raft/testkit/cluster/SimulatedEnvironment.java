@@ -18,6 +18,7 @@ import dev.lockstep.raft.testkit.net.MessageCodec;
 import dev.lockstep.raft.testkit.net.SimulatedNetwork;
 import dev.lockstep.raft.testkit.sim.MachineClock;
 import dev.lockstep.raft.testkit.sim.SchedulingDelays;
+import dev.lockstep.raft.testkit.sim.SeededRandom;
 import dev.lockstep.raft.testkit.sim.SimulatedProcess;
 import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.io.IOException;
@@ -31,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +54,7 @@ final class SimulatedEnvironment implements Environment {
     private final List<PeerAddress> peers = new ArrayList<>();
     private final Map<NodeId, Machine> machines = new HashMap<>();
     private List<String> witnesses = List.of();
+    private IntSupplier coreLoops = () -> 2;
     private int processCount;
     private boolean hasSleeper;
 
@@ -136,7 +139,7 @@ final class SimulatedEnvironment implements Environment {
                             .workers(new SimulatedWorkers(process, node, thread))
                             .clock(machine.clock)
                             .seed(time.random().fork("host " + processCount).nextLong())
-                            .coreThreads(2)
+                            .coreThreads(coreLoops.getAsInt())
                             .applyThreads(1)
                             .options(options)
                             .sharedMembership(sharedMembership)
@@ -150,6 +153,12 @@ final class SimulatedEnvironment implements Environment {
         } finally {
             thread.leave();
         }
+    }
+
+    /** Lets the seed choose up to 16 core loops at each later start of a host. */
+    void varyCoreLoops() {
+        SeededRandom random = time.random().fork("core loops");
+        coreLoops = () -> random.pick(List.of(1, 2, 3, 8, 16));
     }
 
     /** Sets {@link RaftHost.Builder#witnesses} for the hosts that start later. */

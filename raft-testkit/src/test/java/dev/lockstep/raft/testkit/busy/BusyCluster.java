@@ -179,6 +179,7 @@ final class BusyCluster {
     final class Host {
         final NodeId node;
         final List<RaftGroup> groups = new ArrayList<>();
+        int coreLoops;
         long turns;
         long crowdedTurns;
         long acknowledgements;
@@ -197,6 +198,11 @@ final class BusyCluster {
         }
 
         void boot() throws IOException {
+            boot(1);
+        }
+
+        void boot(int coreLoops) throws IOException {
+            this.coreLoops = coreLoops;
             int number = processes++;
             MachineClock clock = MachineClock.exact(time);
             process =
@@ -214,7 +220,7 @@ final class BusyCluster {
                             .workers(process)
                             .clock(clock)
                             .seed(number)
-                            .coreThreads(1)
+                            .coreThreads(coreLoops)
                             .applyThreads(1)
                             .options(options)
                             .metrics(

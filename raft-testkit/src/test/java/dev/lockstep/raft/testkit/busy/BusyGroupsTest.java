@@ -70,17 +70,20 @@ class BusyGroupsTest {
         assertThat(errors.list).as("errors that a loop caught").isEmpty();
 
         for (Host host : cluster.hosts) {
-            assertThat(host.crowdedTurns)
-                    .as("crowded turns on %s", host.node)
-                    .isGreaterThan(host.turns / 3);
+            if (host.coreLoops == 1) {
+                assertThat(host.crowdedTurns)
+                        .as("crowded turns on %s", host.node)
+                        .isGreaterThan(host.turns / 3);
+            }
         }
         cluster.clients.forEach(Client::verifyHistory);
     }
 
-    @ParameterizedTest(name = "core on the transport loop: {0}, metrics: {1}")
-    @CsvSource({"true, ON", "false, OFF"})
-    void historyIsLinearizableThroughPowerLossAndPartition(boolean lendsLoop, Metrics metrics)
-            throws IOException {
+    @ParameterizedTest(
+            name = "core on the transport loop: {0}, metrics: {1}, loops after restart: {2}")
+    @CsvSource({"true, ON, 16", "false, OFF, 1"})
+    void historyIsLinearizableThroughPowerLossAndPartition(
+            boolean lendsLoop, Metrics metrics, int loopsAfterRestart) throws IOException {
         cluster = new BusyCluster(OPTIONS, lendsLoop, metrics);
         cluster.load(200 * MILLI);
         long elections = cluster.safety.elections();
@@ -88,7 +91,7 @@ class BusyGroupsTest {
         cluster.time.runFor(2 * LATENCY_NANOS + 2 * MILLI); // only some writes have committed
         cluster.hosts.get(0).losePower();
         cluster.load(800 * MILLI);
-        cluster.hosts.get(0).boot();
+        cluster.hosts.get(0).boot(loopsAfterRestart);
         cluster.load(400 * MILLI);
         completeUnderLoad(2, cluster.transferTo(1));
         cluster.network.partition(

@@ -1,11 +1,18 @@
 package dev.lockstep.raft.testkit.cluster;
 
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.node.RaftHost;
 import java.util.List;
+import java.util.function.BiConsumer;
 
 /** Gives the tests of other packages the methods of {@link RaftCluster} that are not public. */
 public final class ClusterInternals {
     private ClusterInternals() {}
+
+    public static void configureHosts(
+            RaftCluster cluster, BiConsumer<NodeId, RaftHost.Builder> settings) {
+        cluster.configureHosts(settings);
+    }
 
     public static void cut(RaftCluster cluster, NodeId one, NodeId other) {
         cluster.cut(one, other);

@@ -67,7 +67,7 @@ final class MemoryNode implements RaftListener {
                         .workers(process)
                         .clock(process.clock())
                         .seed(random.nextLong())
-                        .coreThreads(1 + random.nextInt(2))
+                        .coreThreads(random.pick(List.of(1, 2, 3, 8, 16)))
                         .applyThreads(1 + random.nextInt(2))
                         .options(plan.options())
                         .memoryBytes(plan.budgetBytes())

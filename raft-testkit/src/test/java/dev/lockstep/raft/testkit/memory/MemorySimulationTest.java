@@ -14,9 +14,9 @@ import org.junit.jupiter.api.Test;
 /**
  * Overloads three hosts, one of which may have a slow disk, link or state machine. It restarts one
  * host under load, so that it catches up from the log or a snapshot, and later restarts all three.
- * A seed draws the number of groups, the sizes of commands, results and state, and the use of
- * sessions and events. Options have their defaults, except that half of the seeds keep no log
- * before a snapshot.
+ * A seed draws the numbers of groups and core loops, the sizes of commands, results and state, and
+ * the use of sessions and events. Options have their defaults, except that half of the seeds keep
+ * no log before a snapshot.
  *
  * <p>A run has up to 40 groups in virtual time. Budgets are 1 or 2 MiB, and commands, results,
  * appends and snapshot chunks are at most 1/32 of that. {@code -Dlockstep.seed=S} replays one seed.

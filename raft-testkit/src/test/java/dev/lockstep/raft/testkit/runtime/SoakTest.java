@@ -9,6 +9,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.spi.ReadLevel;
+import dev.lockstep.raft.testkit.cluster.ClusterInternals;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import dev.lockstep.raft.testkit.cluster.RaftClusterTest;
 import dev.lockstep.raft.testkit.cluster.ReplicatedGroup;
@@ -93,7 +94,17 @@ class SoakTest {
 
     @RaftClusterTest(nodes = 3)
     void memoryStaysFlatThroughElectionsAndReconnects(RaftCluster cluster) {
-        ReplicatedGroup<Sum> sum = cluster.options(SMALL).open("sum", Sum::new);
+        // The hosts share a JVM, so two are given the default thread counts for 16 CPUs.
+        ClusterInternals.configureHosts(
+                cluster,
+                (node, host) -> {
+                    if (!node.value().equals("n2")) {
+                        host.coreThreads(8).applyThreads(16);
+                    }
+                });
+        // The first group takes the transport's loop, so the loaded group's messages cross threads.
+        cluster.options(SMALL).open("idle", Sum::new).leader();
+        ReplicatedGroup<Sum> sum = cluster.open("sum", Sum::new);
         sum.leader();
         List<Thread> clients = new ArrayList<>();
         for (String node : cluster.nodes()) {

@@ -86,6 +86,7 @@ class AutopilotTest {
 
     private void boot(String node) throws IOException {
         boots++;
+        int coreLoops = time.random().fork("core loops " + boots).pick(List.of(1, 2, 3, 8, 16));
         MachineClock clock = MachineClock.exact(time);
         SimulatedProcess process =
                 new SimulatedProcess(time, clock, SchedulingDelays.CALM, node, boots);
@@ -102,7 +103,7 @@ class AutopilotTest {
                         .workers(process)
                         .clock(clock)
                         .seed(boots)
-                        .coreThreads(2)
+                        .coreThreads(coreLoops)
                         .applyThreads(1)
                         .options(
                                 options.with()
