@@ -18,6 +18,7 @@ import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.Transport;
+import dev.lockstep.raft.spi.Workers;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.testkit.disk.SimulatedDisk;
 import dev.lockstep.raft.testkit.machines.Sum;
@@ -68,8 +69,12 @@ class ElectionStormTest {
         logger.setLevel(null);
     }
 
-    /** A host whose core loop spends virtual time on each reading of the clock and each message. */
-    private final class Host implements Clock, Transport, RaftListener {
+    /**
+     * A host whose core loops share one CPU, and spend virtual time on each reading of the clock
+     * and each message.
+     */
+    private final class Host implements Clock, Transport, RaftListener, Workers {
+        final List<EventLoop> coreLoops = new ArrayList<>();
         final List<RaftGroup> groups = new ArrayList<>();
         final MachineClock clock = MachineClock.exact(time);
         final SimulatedProcess process;
@@ -78,10 +83,11 @@ class ElectionStormTest {
         long costNanos;
         long busyUntilNanos;
 
-        Host(int number) throws IOException {
+        Host(int number, int loops) throws IOException {
             String node = "n" + number;
             process = new SimulatedProcess(time, clock, SchedulingDelays.CALM, node, number);
             transport = network.transport(NodeId.of(node), process, true);
+            coreLoops.add(transport.loop());
             host =
                     RaftHost.builder()
                             .memoryBytes(SimulatedProcess.MEMORY_BYTES)
@@ -94,18 +100,19 @@ class ElectionStormTest {
                                                     time.random().fork(node))
                                             .withSegmentBytes(1 << 20))
                             .transport(this)
-                            .workers(process)
+                            .workers(this)
                             .clock(this)
                             .seed(number)
-                            .coreThreads(1)
+                            .coreThreads(loops)
                             .applyThreads(1)
                             .listener(this)
                             .start();
+            assertThat(coreLoops).hasSizeGreaterThanOrEqualTo(loops);
         }
 
         /** Charges one step. All loops wait until the CPU has caught up with the current task. */
         private void work() {
-            if (costNanos > 0 && loop().inLoop()) {
+            if (costNanos > 0 && coreLoops.stream().anyMatch(EventLoop::inLoop)) {
                 busyUntilNanos = time.now() + busyNanos() + costNanos;
                 if (!process.paused()) {
                     process.pause();
@@ -148,6 +155,20 @@ class ElectionStormTest {
         }
 
         @Override
+        public EventLoop loop(String name) {
+            EventLoop loop = process.loop(name);
+            if (name.startsWith("core")) {
+                coreLoops.add(loop);
+            }
+            return loop;
+        }
+
+        @Override
+        public boolean canStall() {
+            return false;
+        }
+
+        @Override
         public boolean send(NodeId to, Envelope envelope) {
             work();
             return transport.send(to, envelope);
@@ -169,9 +190,9 @@ class ElectionStormTest {
         }
     }
 
-    private void start() throws IOException {
+    private void start(int coreLoops) throws IOException {
         for (int i = 0; i < 3; i++) {
-            hosts.add(new Host(i));
+            hosts.add(new Host(i, coreLoops));
         }
         for (Host each : hosts) {
             for (int i = 0; i < GROUPS; i++) {
@@ -218,7 +239,7 @@ class ElectionStormTest {
     @ParameterizedTest
     @CsvSource({"1000, 1000, 1000", "500, 1000, 2000", "0, 2000, 2000"})
     void leadersSettleOnStarvedHosts(long first, long second, long third) throws IOException {
-        start();
+        start(1);
         time.runFor(2 * SECOND);
         starve(first, second, third);
 
@@ -226,8 +247,21 @@ class ElectionStormTest {
     }
 
     @Test
+    void nineInTenGroupsKeepALeaderOnSixteenStarvedLoops() throws IOException {
+        start(16);
+        time.runFor(2 * SECOND);
+        starve(500, 1000, 2000);
+        time.runFor(90 * SECOND);
+
+        for (int i = 0; i < 6; i++) {
+            assertThat(led()).as("groups with a leader").isGreaterThanOrEqualTo(GROUPS * 9 / 10);
+            time.runFor(10 * SECOND);
+        }
+    }
+
+    @Test
     void groupsFailOverToAStarvedMajority() throws IOException {
-        start();
+        start(1);
         time.runFor(2 * SECOND);
         starve(0, 0, 2000);
         hosts.remove(0).process.kill();
@@ -237,7 +271,7 @@ class ElectionStormTest {
 
     @Test
     void starvedHostsBootstrapAndBlameTheCpuInsteadOfTheirClocks() throws IOException {
-        start();
+        start(1);
         starve(1000, 3000, 3000);
 
         assertSettlesWithin(240);
@@ -248,7 +282,7 @@ class ElectionStormTest {
 
     @Test
     void silentHostIsReplacedPromptlyOnceStarvationHasEnded() throws IOException {
-        start();
+        start(16);
         time.runFor(2 * SECOND);
         starve(0, 2000, 2000);
         time.runFor(30 * SECOND);
