@@ -8,21 +8,15 @@ import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.logging.LogThrottle;
 import dev.lockstep.raft.runtime.logging.Loggers;
-import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.turn.CoreLoop;
-import dev.lockstep.raft.runtime.turn.DueTurns;
 import dev.lockstep.raft.spi.FairShare;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.RaftListener;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -86,10 +80,13 @@ final class LogEventRouter implements GroupCommitWriter.Listener {
             List<GroupCommitWriter.Job> durable,
             List<GroupCommitWriter.Refused> refused,
             @Nullable DiskFullException cause) {
-        if (loops.all().size() > 1) {
-            reportByLoop(durable, refused);
-        } else if (!durable.isEmpty() || !refused.isEmpty()) {
-            loops.first().post(() -> report(loops.first(), durable, refused));
+        for (CoreLoop each : loops.all()) {
+            List<GroupCommitWriter.Job> done = of(each, durable, job -> job);
+            List<GroupCommitWriter.Refused> notDone =
+                    of(each, refused, GroupCommitWriter.Refused::job);
+            if (!done.isEmpty() || !notDone.isEmpty()) {
+                each.post(() -> report(each, done, notDone));
+            }
         }
         if (cause != null) {
             publishSpace(LogRoom.DISK_FULL, GroupCommitWriter.diskFull(cause));
@@ -99,39 +96,6 @@ final class LogEventRouter implements GroupCommitWriter.Listener {
         for (GroupId group : store.crowding()) {
             loops.postTo(group.key(), owner -> owner.compact(group));
         }
-    }
-
-    private void reportByLoop(
-            List<GroupCommitWriter.Job> durable, List<GroupCommitWriter.Refused> refused) {
-        // Each loop sees only its part of the host's writes, but they all meet in the sync.
-        boolean isBusy = hasManyGroups(durable);
-        var durableByLoop = byLoop(durable, job -> job);
-        var refusedByLoop = byLoop(refused, GroupCommitWriter.Refused::job);
-        for (CoreLoop each : loops.all()) {
-            var done = durableByLoop.getOrDefault(each, List.of());
-            var notDone = refusedByLoop.getOrDefault(each, List.of());
-            if (!done.isEmpty() || !notDone.isEmpty()) {
-                each.post(
-                        () -> {
-                            if (isBusy) {
-                                each.due.markBusy(each.clock().nanoTime());
-                            }
-                            report(each, done, notDone);
-                        });
-            }
-        }
-    }
-
-    private static boolean hasManyGroups(List<GroupCommitWriter.Job> jobs) {
-        if (jobs.size() < DueTurns.MANY_GROUPS) {
-            return false;
-        }
-        Set<GroupCommitWriter.Lane> lanes =
-                Collections.newSetFromMap(new IdentityHashMap<>(DueTurns.MANY_GROUPS));
-        for (int i = 0; i < jobs.size() && lanes.size() < DueTurns.MANY_GROUPS; i++) {
-            lanes.add(jobs.get(i).lane());
-        }
-        return lanes.size() == DueTurns.MANY_GROUPS;
     }
 
     private static void report(
@@ -153,17 +117,18 @@ final class LogEventRouter implements GroupCommitWriter.Listener {
         refused.forEach(one -> one.job().lane().refused(one.log()));
     }
 
-    private static <T> Map<CoreScheduler, List<T>> byLoop(
-            List<T> outcomes, Function<T, GroupCommitWriter.Job> job) {
-        if (outcomes.isEmpty()) {
-            return Map.of();
+    private <T> List<T> of(
+            CoreLoop loop, List<T> outcomes, Function<T, GroupCommitWriter.Job> job) {
+        if (outcomes.isEmpty() || loops.all().size() == 1) {
+            return outcomes;
         }
-        Map<CoreScheduler, List<T>> byLoop = new HashMap<>();
-        for (T outcome : outcomes) {
-            byLoop.computeIfAbsent(job.apply(outcome).lane().coreLoop(), loop -> new ArrayList<>())
-                    .add(outcome);
+        List<T> selected = new ArrayList<>();
+        for (int i = 0; i < outcomes.size(); i++) {
+            if (job.apply(outcomes.get(i)).lane().coreLoop() == loop) {
+                selected.add(outcomes.get(i));
+            }
         }
-        return byLoop;
+        return selected;
     }
 
     @Override

@@ -82,7 +82,7 @@ public final class CoreLoop implements CoreScheduler {
     private boolean isStepping;
 
     private final PeerConnections peers = new PeerConnections();
-    public final DueTurns due = new DueTurns();
+    public final DueTurns due;
 
     /** The turn of each open replica. All loops of a host share one table. */
     private final Map<Long, GroupTurn> owners;
@@ -141,6 +141,7 @@ public final class CoreLoop implements CoreScheduler {
             HostLogMemory memory,
             @Nullable CoreLoop firstLoop,
             Function<CoreLoop, HostFailureDetector> failureDetector) {
+        this.due = new DueTurns(firstLoop == null ? null : firstLoop.due);
         this.logMemory = memory;
         this.cache = new EntryCacheLimiter(memory, this::post);
         this.budget = budget;

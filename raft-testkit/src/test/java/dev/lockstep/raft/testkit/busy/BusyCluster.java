@@ -74,6 +74,11 @@ final class BusyCluster {
     }
 
     BusyCluster(RaftOptions options, boolean lendsLoop, Metrics metrics) throws IOException {
+        this(options, lendsLoop, metrics, 1);
+    }
+
+    BusyCluster(RaftOptions options, boolean lendsLoop, Metrics metrics, int coreLoops)
+            throws IOException {
         this.options = options;
         this.lendsLoop = lendsLoop;
         this.metrics = metrics;
@@ -86,7 +91,7 @@ final class BusyCluster {
         }
         for (int i = 0; i < 3; i++) {
             hosts.add(new Host(NodeId.of("n" + i)));
-            hosts.get(i).boot();
+            hosts.get(i).boot(coreLoops);
         }
         network.slow(node(2), node(0), 3 * MILLI);
         await(onAll(0, RaftGroup::awaitReady), 5_000 * MILLI);

@@ -25,6 +25,7 @@ class TrailingFollowerTest {
     private static final long ROUND_TRIP_NANOS = 4 * LATENCY_NANOS;
 
     private BusyCluster cluster;
+    private int coreLoops = 1;
 
     private void startUnderLoad(long heartbeatMillis, Metrics metrics) throws IOException {
         Duration heartbeat = Duration.ofMillis(heartbeatMillis);
@@ -34,7 +35,7 @@ class TrailingFollowerTest {
                         .electionTimeout(heartbeat.multipliedBy(4))
                         .heartbeatInterval(heartbeat)
                         .build();
-        cluster = new BusyCluster(options, true, metrics);
+        cluster = new BusyCluster(options, true, metrics, coreLoops);
         cluster.loadLeaders(heartbeat.toNanos());
     }
 
@@ -44,9 +45,10 @@ class TrailingFollowerTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"100, ON", "400, OFF"})
-    void slowerFollowerGetsFewerAppendsAndLagsBriefly(long heartbeatMillis, Metrics metrics)
-            throws IOException {
+    @CsvSource({"100, ON, 8", "400, OFF, 1"})
+    void slowerFollowerGetsFewerAppendsAndLagsBriefly(
+            long heartbeatMillis, Metrics metrics, int loops) throws IOException {
+        coreLoops = loops;
         startUnderLoad(heartbeatMillis, metrics);
         for (int i = 0; i < 4; i++) {
             long committed = cluster.hosts.get(0).groups.get(0).status().commit();
