@@ -1,8 +1,8 @@
 package dev.lockstep.raft.spring;
 
-import dev.lockstep.raft.config.ConfigLoader;
 import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.client.RaftClient;
+import dev.lockstep.raft.config.ConfigLoader;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.metrics.micrometer.MicrometerTracing;
 import dev.lockstep.raft.model.NotDone;

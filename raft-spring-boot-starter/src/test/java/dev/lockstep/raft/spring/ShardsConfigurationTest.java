@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import org.springframework.core.env.SimpleCommandLinePropertySource;
 import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.shards.ShardClient;
@@ -27,6 +26,7 @@ import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.SimpleCommandLinePropertySource;
 
 class ShardsConfigurationTest {
     @TempDir Path directory;

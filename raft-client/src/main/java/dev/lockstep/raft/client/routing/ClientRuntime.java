@@ -1,6 +1,5 @@
 package dev.lockstep.raft.client.routing;
 
-import dev.lockstep.raft.runtime.request.Reachability;
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.NetworkLoop;
 import dev.lockstep.raft.client.wire.Request;
@@ -12,6 +11,7 @@ import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.runtime.request.Reachability;
 import dev.lockstep.raft.spi.ResultAccount;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;

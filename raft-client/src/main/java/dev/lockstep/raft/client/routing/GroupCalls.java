@@ -1,6 +1,5 @@
 package dev.lockstep.raft.client.routing;
 
-import dev.lockstep.raft.runtime.request.Reachability;
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
@@ -10,6 +9,7 @@ import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.SessionExpired;
+import dev.lockstep.raft.runtime.request.Reachability;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.ArrayDeque;
 import java.util.Comparator;

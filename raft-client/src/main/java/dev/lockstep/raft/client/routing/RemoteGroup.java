@@ -1,6 +1,5 @@
 package dev.lockstep.raft.client.routing;
 
-import dev.lockstep.raft.runtime.request.Reachability;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
 import dev.lockstep.raft.model.EventPage;
@@ -13,6 +12,7 @@ import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.HistoryPinning;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.runtime.request.DirectCalls;
+import dev.lockstep.raft.runtime.request.Reachability;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.security.SecureRandom;
 import java.time.Duration;

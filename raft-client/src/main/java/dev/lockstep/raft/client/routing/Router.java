@@ -1,12 +1,12 @@
 package dev.lockstep.raft.client.routing;
 
-import dev.lockstep.raft.runtime.request.Reachability;
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.RaftException;
+import dev.lockstep.raft.runtime.request.Reachability;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

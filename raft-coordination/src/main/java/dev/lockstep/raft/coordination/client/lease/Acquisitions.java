@@ -1,10 +1,10 @@
 package dev.lockstep.raft.coordination.client.lease;
 
-import dev.lockstep.raft.coordination.client.OutageLog;
-import dev.lockstep.raft.coordination.client.callback.Callbacks;
 import dev.lockstep.raft.coordination.client.Connection;
 import dev.lockstep.raft.coordination.client.EventFeed;
+import dev.lockstep.raft.coordination.client.OutageLog;
 import dev.lockstep.raft.coordination.client.Retry;
+import dev.lockstep.raft.coordination.client.callback.Callbacks;
 import dev.lockstep.raft.coordination.state.InspectionFormat;
 import dev.lockstep.raft.coordination.state.lease.PermitRequest;
 import dev.lockstep.raft.coordination.state.lease.PermitTable;
