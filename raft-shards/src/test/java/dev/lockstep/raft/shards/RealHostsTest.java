@@ -32,10 +32,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs RocksDB shards on real threads and sockets, with a remote client and the storage tool. */
 @Tag("slow")
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class RealHostsTest {
     private static final Codec<String> TEXT = Codec.of(Payload::of, Payload::asString);
     private static final Codecs<String, String, Long> CODECS =
@@ -76,6 +78,9 @@ class RealHostsTest {
         List<CompletableFuture<Void>> ready = new ArrayList<>();
         for (int i = 1; i <= 5; i++) {
             ready.add(start("old", i, Math.max(i, 3)).awaitReady());
+            if (i == 3) { // a host with other peers would halt founders that are not done yet
+                ready.forEach(CompletableFuture::join);
+            }
         }
         ready.forEach(CompletableFuture::join);
 
