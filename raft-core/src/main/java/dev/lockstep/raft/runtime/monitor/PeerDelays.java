@@ -52,6 +52,7 @@ public final class PeerDelays {
         long nextWarningNanos;
         long delayNanos;
         long sampledNanos;
+        long lastLateNanos;
         int slowdown = 1;
 
         /** When the slowdown ends, unless another response renews it. */
@@ -59,6 +60,7 @@ public final class PeerDelays {
 
         Peer(long nowNanos) {
             sinceNanos = nowNanos;
+            lastLateNanos = nowNanos;
             nextProbeNanos = nowNanos;
             nextWarningNanos = nowNanos;
         }
@@ -100,10 +102,16 @@ public final class PeerDelays {
         if (peer == null || sentNanos < peer.sinceNanos || sentNanos > nowNanos) {
             return;
         }
-        // Late responses come in bursts, so they lower the estimate by time and not by number.
         long sample = nowNanos - sentNanos;
-        boolean prompt = sample < timeoutNanos / PROBES_PER_TIMEOUT;
-        peer.delayNanos = Math.max(sample, prompt ? peer.delayNanos / 2 : decayed(peer, nowNanos));
+        if (sample >= timeoutNanos / PROBES_PER_TIMEOUT) {
+            peer.lastLateNanos = nowNanos;
+        }
+        // Late responses come in bursts, and an idle loop responds promptly between them. Until
+        // they have stopped, the estimate therefore falls by time and not by number.
+        boolean hasRecovered =
+                nowNanos - peer.lastLateNanos > Math.min(peer.delayNanos, timeoutNanos);
+        peer.delayNanos =
+                Math.max(sample, hasRecovered ? peer.delayNanos / 2 : decayed(peer, nowNanos));
         peer.sampledNanos = nowNanos;
         if (peer.delayNanos < timeoutNanos / 2) {
             peer.slowdown = 1;

@@ -46,8 +46,8 @@ class ElectionStormTest {
     private static final int GROUPS = 100;
     private static final long SECOND = 1_000_000_000;
 
-    private final VirtualTime time = new VirtualTime(7);
-    private final SimulatedNetwork network = new SimulatedNetwork(time, MessageCodec.BY_REFERENCE);
+    private VirtualTime time;
+    private SimulatedNetwork network;
     private final List<Host> hosts = new ArrayList<>();
     private final Logger logger =
             (Logger) LoggerFactory.getLogger("dev.lockstep.raft.runtime.monitor");
@@ -82,6 +82,7 @@ class ElectionStormTest {
         final RaftHost host;
         long costNanos;
         long busyUntilNanos;
+        long stalledUntilNanos;
 
         Host(int number, int loops) throws IOException {
             String node = "n" + number;
@@ -160,7 +161,35 @@ class ElectionStormTest {
             if (name.startsWith("core")) {
                 coreLoops.add(loop);
             }
-            return loop;
+            return name.equals("core-1") ? stallable(loop) : loop;
+        }
+
+        private EventLoop stallable(EventLoop loop) {
+            return new EventLoop() {
+                @Override
+                public void execute(Runnable task) {
+                    if (time.now() < stalledUntilNanos) {
+                        time.after(stalledUntilNanos - time.now(), "stall", () -> execute(task));
+                    } else {
+                        loop.execute(task);
+                    }
+                }
+
+                @Override
+                public Cancellation at(long deadlineNanos, Runnable task) {
+                    return loop.at(deadlineNanos, task);
+                }
+
+                @Override
+                public boolean inLoop() {
+                    return loop.inLoop();
+                }
+
+                @Override
+                public void close() {
+                    loop.close();
+                }
+            };
         }
 
         @Override
@@ -191,6 +220,12 @@ class ElectionStormTest {
     }
 
     private void start(int coreLoops) throws IOException {
+        start(coreLoops, 7);
+    }
+
+    private void start(int coreLoops, long seed) throws IOException {
+        time = new VirtualTime(seed);
+        network = new SimulatedNetwork(time, MessageCodec.BY_REFERENCE);
         for (int i = 0; i < 3; i++) {
             hosts.add(new Host(i, coreLoops));
         }
@@ -246,11 +281,13 @@ class ElectionStormTest {
         assertSettlesWithin(90);
     }
 
-    @Test
-    void nineInTenGroupsKeepALeaderOnSixteenStarvedLoops() throws IOException {
-        start(16);
+    @ParameterizedTest
+    @CsvSource({"7, 500, 1000", "2, 0, 2000"})
+    void nineInTenGroupsKeepALeaderOnSixteenStarvedLoops(long seed, long first, long second)
+            throws IOException {
+        start(16, seed);
         time.runFor(2 * SECOND);
-        starve(500, 1000, 2000);
+        starve(first, second, 2000);
         time.runFor(90 * SECOND);
 
         for (int i = 0; i < 6; i++) {
@@ -278,6 +315,20 @@ class ElectionStormTest {
         assertThat(warnings())
                 .anyMatch(line -> line.contains("short of CPU"))
                 .noneMatch(line -> line.contains("wall clock"));
+    }
+
+    @Test
+    void oneStalledLoopDoesNotSlowALaterFailover() throws IOException {
+        start(4);
+        time.runFor(2 * SECOND);
+        hosts.get(0).stalledUntilNanos = time.now() + 10 * SECOND;
+        time.runFor(13 * SECOND);
+        assertThat(warnings()).anyMatch(line -> line.contains("stretched"));
+
+        hosts.remove(0).process.pause();
+        time.runFor(4 * SECOND);
+
+        assertThat(led()).isEqualTo(GROUPS);
     }
 
     @Test
