@@ -302,7 +302,7 @@ final class OpeningComparison {
         boolean isFutile =
                 pendingNanos > PENDING_TIMEOUTS * timeoutNanos()
                         || (hashing != null && hashing.hasFailed());
-        if (!isWaiting && !isFutile) {
+        if (!isWaiting && !isOver && !isFutile) {
             isWaiting = true;
             long now = driver.nowNanos();
             retryNanos = now + backoffNanos(now);
