@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.io.IOException;
@@ -30,15 +31,17 @@ class RuntimeStructureTest {
     private static final int MAX_CYCLE = 12;
     private static final Pattern ROW = Pattern.compile("(?m)^\\| `(runtime[.a-z]*)` \\|");
 
+    private static final JavaClasses CLASSES =
+            new ClassFileImporter()
+                    .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+                    .importPackages(ROOT + "runtime");
+
     /** The top-level classes of the runtime, each with those that it uses. */
     private static final Map<String, Set<String>> USES = readUses();
 
     private static Map<String, Set<String>> readUses() {
         Map<String, Set<String>> uses = new TreeMap<>();
-        for (JavaClass type :
-                new ClassFileImporter()
-                        .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-                        .importPackages(ROOT + "runtime")) {
+        for (JavaClass type : CLASSES) {
             Set<String> used = uses.computeIfAbsent(topLevel(type), unused -> new TreeSet<>());
             for (Dependency dependency : type.getDirectDependenciesFromSelf()) {
                 used.add(topLevel(dependency.getTargetClass().getBaseComponentType()));
@@ -69,6 +72,15 @@ class RuntimeStructureTest {
                                 .map(RuntimeStructureTest::packageOf)
                                 .collect(toSet()));
         assertThat(upwardUses(USES, order)).isEmpty();
+    }
+
+    @Test
+    void onlyTheFormatCreatesTheMessagesOfPeerRequests() {
+        String shared = "CountCopies|RequestAttributes|CheckCommands|CheckState|RequestLogTime";
+        assertThat(CLASSES.stream().flatMap(type -> type.getConstructorCallsFromSelf().stream()))
+                .filteredOn(call -> call.getTargetOwner().getSimpleName().matches(shared))
+                .map(call -> topLevel(call.getOriginOwner()))
+                .containsOnly("runtime.peer.PeerRequestFormat");
     }
 
     @Test

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /** The core loops of a host, and the lookup from a group to the loop that owns it. */
 final class CoreLoops implements HostFailureDetector.Groups {
 
-    private final LongFunction<@Nullable GroupHandle> open;
+    final LongFunction<@Nullable GroupHandle> open;
 
     private final List<CoreLoop> all = new ArrayList<>();
 

@@ -1,19 +1,20 @@
 package dev.lockstep.raft.runtime;
 
-import dev.lockstep.raft.message.AttributesReply;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.ProposalReply;
-import dev.lockstep.raft.message.RequestAttributes;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.capability.AttributeExchange;
+import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.health.Refusals;
 import dev.lockstep.raft.runtime.liveness.HostFailureDetector;
 import dev.lockstep.raft.runtime.log.FaultRecorder;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.opening.GroupCensus;
+import dev.lockstep.raft.runtime.peer.PeerRequest;
+import dev.lockstep.raft.runtime.peer.PeerRequestFormat;
 import dev.lockstep.raft.runtime.turn.CoreLoop;
 import dev.lockstep.raft.runtime.witness.WitnessGroups;
 import dev.lockstep.raft.spi.Envelope;
@@ -36,7 +37,7 @@ import org.slf4j.Logger;
  * Routes each incoming message to its group's core loop, and connection events to all core loops.
  * Called on the transport's threads.
  */
-final class TransportReceiver implements Transport.Receiver {
+final class TransportReceiver implements Transport.Receiver, PeerRequest.HostHandler {
     private static final Logger LOG = Loggers.of(TransportReceiver.class);
 
     private final CoreLoops loops;
@@ -125,18 +126,44 @@ final class TransportReceiver implements Transport.Receiver {
     @Override
     public void received(Envelope envelope) {
         failureDetector.heard(envelope.from().node());
-        if (witnesses.consumes(envelope) || census.consumes(envelope)) {
+        if (PeerRequestFormat.dispatch(envelope, this, census.pending())
+                || witnesses.drops(envelope)) {
             return;
         }
         if (envelope.message() instanceof FoundingState probe && !loops.isOpen(envelope.group())) {
             respondForUnopened(envelope, probe);
-        } else if (envelope.message() instanceof RequestAttributes request) {
-            loops.first().post(() -> attributes.onRequest(envelope.from().node(), request));
-        } else if (envelope.message() instanceof AttributesReply reply) {
-            loops.first().post(() -> attributes.onReply(envelope.from().node(), reply));
         } else {
             loops.loopOf(envelope.group()).received(envelope);
         }
+    }
+
+    @Override
+    public void handle(NodeId from, PeerRequest.Attributes request) {
+        loops.first().post(() -> attributes.onRequest(from, request));
+    }
+
+    @Override
+    public void handle(NodeId from, long group, PeerRequest.GroupName request) {
+        witnesses.tellName(from, group);
+    }
+
+    @Override
+    public void handle(NodeId from, PeerRequest.StoredGroups request) {
+        loops.first().post(() -> census.respond(from, request));
+    }
+
+    @Override
+    public void onAttributes(NodeId from, long id, Map<String, String> all) {
+        loops.first().post(() -> attributes.onReply(from, id, all));
+    }
+
+    @Override
+    public void onGroupName(NodeId from, long group, PeerRequest.NamedGroup response) {
+        GroupHandle asker = loops.open.apply(group);
+        if (asker != null && response.role() != null && !asker.view().participation().isMember()) {
+            asker.view().participation().leaderReported(response.role());
+        }
+        witnesses.named(from, group, response.name());
     }
 
     @Override

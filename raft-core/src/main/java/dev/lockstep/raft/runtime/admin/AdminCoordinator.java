@@ -4,10 +4,8 @@ import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.core.state.Outbox;
-import dev.lockstep.raft.message.CountCopies;
-import dev.lockstep.raft.message.LogTimeReply;
+import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
-import dev.lockstep.raft.message.RequestChange;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.MembershipChange;
@@ -19,6 +17,9 @@ import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
 import dev.lockstep.raft.runtime.monitor.RemovalStatus;
+import dev.lockstep.raft.runtime.peer.PeerRequest;
+import dev.lockstep.raft.runtime.peer.PeerRequestFormat;
+import dev.lockstep.raft.runtime.peer.PendingRequests;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyFields;
 import dev.lockstep.raft.spi.EventLoop;
@@ -51,7 +52,6 @@ public final class AdminCoordinator {
     private final GroupView view;
     private final RemovalCheck removal;
     private @Nullable Requests requests;
-    private @Nullable PeerQueries queries;
     private @Nullable List<Waiter<NodeId>> awaitingLeader;
     private Role role = Role.FOLLOWER;
     private @Nullable ReplicaId leader;
@@ -60,10 +60,10 @@ public final class AdminCoordinator {
     public AdminCoordinator(
             CoreScheduler loop, AdminOwner replica, GroupView view, RemovalStatus removal) {
         this.loop = loop;
-        this.self = replica.self();
+        this.self = replica.core().self();
         this.replica = replica;
         this.view = view;
-        this.removal = new RemovalCheck(loop, replica, view, removal, this::queries);
+        this.removal = new RemovalCheck(loop, replica, view, removal);
     }
 
     /** Created on first use, because most replicas never see such a request. */
@@ -81,11 +81,8 @@ public final class AdminCoordinator {
         return requests;
     }
 
-    private PeerQueries queries() {
-        if (queries == null) {
-            queries = new PeerQueries(loop, replica);
-        }
-        return queries;
+    public RemovalCheck removal() {
+        return removal;
     }
 
     private List<Waiter<NodeId>> takeAwaitingLeader() {
@@ -110,14 +107,7 @@ public final class AdminCoordinator {
         waiters.add(
                 node,
                 requests().changes.completedIndex(),
-                new VoterCheck(
-                        loop,
-                        replica,
-                        view,
-                        removal.status(),
-                        queries(),
-                        this::hasLostLeader,
-                        recheck),
+                new VoterCheck(loop, replica, view, removal.status(), this::hasLostLeader, recheck),
                 view.configuration(),
                 waiter);
     }
@@ -168,8 +158,19 @@ public final class AdminCoordinator {
             requests().changes.refused(id, "this replica has stopped: " + stopped);
             return;
         }
+        PendingRequests pending = replica.pending();
+        PeerRequest.Leadership probe = PeerRequestFormat.leadership(id);
+        PeerRequest.Change request = new PeerRequest.Change(id, change);
+        pending.expect(probe, (from, term) -> onLeadership(from, term, request));
+        pending.expect(request, (from, reply) -> onOutcome(from, Objects.requireNonNull(reply)));
         request(id);
-        at(untilNanos, () -> requests().changes.abandon(id, deadlinePassed()));
+        at(
+                untilNanos,
+                () -> {
+                    pending.forget(probe.id());
+                    pending.forget(id);
+                    requests().changes.abandon(id, deadlinePassed());
+                });
     }
 
     private String deadlinePassed() {
@@ -224,9 +225,8 @@ public final class AdminCoordinator {
             submit(id, new HashSet<>());
             return;
         }
-        for (ReplicaId candidate : possibleLeaders()) {
-            boolean unused = replica.sendSoon(candidate, LeaderProbe.forChange(id));
-        }
+        Message probe = PeerRequestFormat.leadership(id).toMessage();
+        possibleLeaders().forEach(candidate -> replica.sendSoon(candidate, probe));
         requestLater(id);
     }
 
@@ -260,7 +260,7 @@ public final class AdminCoordinator {
                         submit(id, running);
                     }
                 };
-        silent.forEach(node -> queries().identify(node, onResponse));
+        silent.forEach(node -> replica.identify(node, loop.clock().nanoTime(), onResponse));
         unlessSuperseded(id, replica.options().heartbeatInterval(), () -> submit(id, running));
     }
 
@@ -278,24 +278,7 @@ public final class AdminCoordinator {
                     case PROMOTE, DEMOTE, REMOVE -> false;
                 };
         long sinceNanos = loop.clock().nanoTime() - replica.options().electionTimeout().toNanos();
-        return adds ? replica.nonMemberOn(step.node(), sinceNanos) : null;
-    }
-
-    /** Handles the request and returns true if its sender asks whether it was removed. */
-    public boolean askedForRemoval(ReplicaId from, CountCopies request, ReplyCompletion reply) {
-        boolean asked = request.index() == RemovalNotice.QUESTION_INDEX;
-        if (asked) {
-            removal.onQuestion(from, reply);
-        }
-        return asked;
-    }
-
-    /** Handles the effect and returns true if it belongs to no read of a client. */
-    public boolean readReady(Effect.ReadReady effect) {
-        if (effect.id() < 0) {
-            queries().readReady(effect);
-        }
-        return effect.id() < 0;
+        return adds ? replica.core().nonMemberOn(step.node(), sinceNanos) : null;
     }
 
     /** A non-member's configuration may be too old to name the leader, so it asks every host. */
@@ -325,12 +308,12 @@ public final class AdminCoordinator {
     }
 
     /** Repeats the request until it gets a reply. The recipient recognizes the duplicates. */
-    private void resendLater(ReplicaId to, RequestChange request) {
+    private void resendLater(ReplicaId to, PeerRequest.Change request) {
         unlessSuperseded(
                 request.id(),
                 replica.options().electionTimeout(),
                 () -> {
-                    if (replica.sendSoon(to, request)) {
+                    if (replica.sendSoon(to, request.toMessage())) {
                         requests().changes.resent(request.id());
                     }
                     resendLater(to, request);
@@ -349,46 +332,27 @@ public final class AdminCoordinator {
                 });
     }
 
-    /** Handles the reply and returns true if it belongs to a membership change. */
-    public boolean replied(ReplicaId from, ProposalReply reply) {
-        if (LeaderProbe.isProbe(reply.id())) {
-            if (!queries().replied(from, reply)) {
-                onProbeReply(from, LeaderProbe.changeId(reply.id()), reply);
-            }
-            return true;
+    private void onLeadership(ReplicaId from, @Nullable Long term, PeerRequest.Change request) {
+        boolean isUnsent = requests().changes.unsent(request.id()) != null;
+        if (isUnsent && term != null && replica.sendSoon(from, request.toMessage())) {
+            requests().changes.sent(request.id(), from, term);
+            resendLater(from, request);
         }
+    }
+
+    private void onOutcome(ReplicaId from, ProposalReply reply) {
+        PendingChanges changes = requests().changes;
         boolean leads = reply.outcome() != ProposalReply.Outcome.NOT_LEADER;
-        if (requests == null
-                || !requests.changes.acceptReply(reply.id(), from, leads ? reply.term() : 0)) {
-            return false;
+        if (!changes.acceptReply(reply.id(), from, leads ? reply.term() : 0)) {
+            return;
         }
-        if (!leads) {
-            String reason = ReplyFields.explanation(reply);
-            requests()
-                    .changes
-                    .postponed(
-                            reply.id(),
-                            reason.isEmpty() ? from.node() + " is not the leader" : reason);
-            requestLater(reply.id());
+        if (leads) {
+            changes.responded(reply);
         } else {
-            requests().changes.responded(reply);
-        }
-        return true;
-    }
-
-    /** Handles the reply and returns true if it was requested only to identify its sender. */
-    public boolean replied(ReplicaId from, LogTimeReply reply) {
-        return queries != null && queries.replied(from, reply);
-    }
-
-    private void onProbeReply(ReplicaId from, long id, ProposalReply reply) {
-        MembershipChange change = requests().changes.unsent(id);
-        if (change != null && reply.outcome() == ProposalReply.Outcome.DONE) {
-            RequestChange request = new RequestChange(id, change);
-            if (replica.sendSoon(from, request)) {
-                requests().changes.sent(id, from, reply.term());
-                resendLater(from, request);
-            }
+            String text = ReplyFields.explanation(reply);
+            changes.postponed(
+                    reply.id(), text.isEmpty() ? from.node() + " is not the leader" : text);
+            requestLater(reply.id());
         }
     }
 
@@ -504,7 +468,6 @@ public final class AdminCoordinator {
 
     public void failAll(NotDone why) {
         removal.stop();
-        queries().clear();
         requests().transfers.failAll(why);
         requests().changes.abandonAll(self + " stopped");
         takeAwaitingLeader().forEach(waiter -> waiter.fail(why));

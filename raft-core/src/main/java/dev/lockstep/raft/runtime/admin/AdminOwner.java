@@ -1,18 +1,38 @@
 package dev.lockstep.raft.runtime.admin;
 
+import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.model.Configuration;
-import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.loop.MessageSender;
 import dev.lockstep.raft.runtime.options.OptionsSource;
+import dev.lockstep.raft.runtime.peer.PeerRequest;
+import dev.lockstep.raft.runtime.peer.PendingRequests;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /** The replica that runs administrative requests. */
 public interface AdminOwner extends OptionsSource, MessageSender {
-    ReplicaId self();
+    /** Returns the core, for reading only. */
+    RaftCore core();
+
+    PendingRequests pending();
+
+    /** Finds the incarnation that runs on a node, in any role. There may be no response. */
+    default void identify(NodeId node, long nowNanos, Consumer<ReplicaId> onResponse) {
+        PeerRequest.LogTime request = new PeerRequest.LogTime(nowNanos);
+        pending().expectSender(node, request, options().proposalTimeout(), onResponse);
+        boolean unused = sendSoon(Outbox.anyOn(node), request.toMessage());
+    }
+
+    /** Obtains an index that covers everything committed before this call, also on a witness. */
+    default void readIndex(LongConsumer onIndex) {
+        long id = pending().expectReadIndex(nextId(), options().proposalTimeout(), onIndex);
+        step(new Event.Read(id, false));
+    }
 
     /** Delivers an event to the core. */
     void step(Event event);
@@ -22,15 +42,6 @@ public interface AdminOwner extends OptionsSource, MessageSender {
 
     /** Returns a request ID that this replica has not used. */
     long nextId();
-
-    /** Returns the position of the log's last entry. */
-    LogPosition last();
-
-    /** Returns the term at an index of the log or at its base, otherwise -1. */
-    long termAt(long index);
-
-    /** Returns the non-member last heard from on a node, if that was since the given time. */
-    @Nullable ReplicaId nonMemberOn(NodeId node, long sinceNanos);
 
     /** Reports a configuration to the application in place of the current one. */
     void report(Configuration configuration);

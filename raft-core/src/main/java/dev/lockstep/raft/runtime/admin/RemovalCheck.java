@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.admin;
 
+import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Membership;
@@ -9,12 +10,15 @@ import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.monitor.RemovalStatus;
+import dev.lockstep.raft.runtime.peer.PeerRequest;
+import dev.lockstep.raft.runtime.peer.PeerRequestFormat;
+import dev.lockstep.raft.runtime.peer.PendingRequests;
+import dev.lockstep.raft.runtime.peer.RemovalNotice;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.spi.EventLoop;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A notice is also ignored if the replica has heard a leader since it asked.
  */
-final class RemovalCheck {
+public final class RemovalCheck {
     /** The election timeouts before the first question, which let an ordinary election finish. */
     private static final int FIRST_WAIT = 2;
 
@@ -38,7 +42,6 @@ final class RemovalCheck {
     private final AdminOwner replica;
     private final GroupView view;
     private final RemovalStatus status;
-    private final Supplier<PeerQueries> queries;
 
     /** A former member may have compacted every configuration that names it. */
     private final boolean openedWithEntries;
@@ -58,18 +61,12 @@ final class RemovalCheck {
     private boolean lacksLeader;
     private boolean stopped;
 
-    RemovalCheck(
-            CoreScheduler loop,
-            AdminOwner replica,
-            GroupView view,
-            RemovalStatus status,
-            Supplier<PeerQueries> queries) {
+    RemovalCheck(CoreScheduler loop, AdminOwner replica, GroupView view, RemovalStatus status) {
         this.loop = loop;
         this.replica = replica;
         this.view = view;
         this.status = status;
-        this.queries = queries;
-        this.openedWithEntries = replica.last().index() > 0;
+        this.openedWithEntries = replica.core().last().index() > 0;
         status.setWasMember(false); // the status outlives a reset
         status.setConfirmed(false);
     }
@@ -87,7 +84,7 @@ final class RemovalCheck {
         if (!now.equals(noticed)) {
             own = now;
             withdrawNotice();
-            if (now.membership().contains(replica.self())) {
+            if (now.membership().contains(replica.core().self())) {
                 status.setWasMember(true);
             }
             update();
@@ -147,38 +144,39 @@ final class RemovalCheck {
         if (own != null) {
             own.membership().replicas().forEach(member -> nodes.add(member.node()));
         }
-        nodes.remove(replica.self().node());
-        queries.get()
-                .probe(
-                        nodes,
-                        RemovalNotice.QUESTION_INDEX,
-                        (from, reply) -> {
-                            RemovalNotice notice = RemovalNotice.in(reply);
-                            if (asked == round && notice != null && provesRemoval(notice)) {
-                                noticed = notice.configuration();
-                                report(notice.configuration());
-                                status.setConfirmed(true);
-                                update();
-                            }
-                        });
+        nodes.remove(replica.core().self().node());
+        PeerRequest.Removal request = PeerRequestFormat.removal(replica.nextId());
+        PendingRequests pending = replica.pending();
+        pending.expect(request, (from, notice) -> onNotice(asked, notice));
+        long limitNanos = replica.options().proposalTimeout().toNanos();
+        loop.after(limitNanos, () -> pending.forget(request.id()));
+        nodes.forEach(node -> replica.sendSoon(Outbox.anyOn(node), request.toMessage()));
+    }
+
+    private void onNotice(int asked, @Nullable RemovalNotice notice) {
+        if (asked == round && notice != null && provesRemoval(notice)) {
+            noticed = notice.configuration();
+            report(notice.configuration());
+            status.setConfirmed(true);
+            update();
+        }
     }
 
     private boolean provesRemoval(RemovalNotice notice) {
         Membership members = notice.configuration().membership();
-        ReplicaId self = replica.self();
+        ReplicaId self = replica.core().self();
         // A replica that was never seen as a member may be waiting to replace the one on its node.
         boolean excluded =
                 status.wasMember() ? !members.contains(self) : members.on(self.node()) == null;
-        return excluded && notice.supersedes(view.history(), replica.last());
+        return excluded && notice.supersedes(view.history(), replica.core().last());
     }
 
     /** Responds with a notice if the sender is not a member, and otherwise not at all. */
-    void onQuestion(ReplicaId from, ReplyCompletion reply) {
+    public void onQuestion(ReplicaId from, ReplyCompletion reply) {
         if (view.roleView().leader() != null && excluding(from) != null) {
             // The delay lets a follower receive the entries up to the read index.
             long delayNanos = replica.options().heartbeatInterval().toNanos();
-            queries.get()
-                    .readIndex(index -> loop.after(delayNanos, () -> respond(from, index, reply)));
+            replica.readIndex(index -> loop.after(delayNanos, () -> respond(from, index, reply)));
         }
     }
 
@@ -186,7 +184,7 @@ final class RemovalCheck {
         Configuration current = excluding(to);
         UUID history = view.history();
         long commit = view.commitIndex();
-        long term = replica.termAt(commit);
+        long term = replica.core().termAt(commit);
         if (current != null && history != null && commit >= readIndex && term > 0) {
             reply.done(
                     commit,

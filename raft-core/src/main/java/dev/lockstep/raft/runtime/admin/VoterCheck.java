@@ -24,7 +24,6 @@ final class VoterCheck implements Predicate<ReplicaId> {
     private final AdminOwner replica;
     private final GroupView view;
     private final RemovalStatus removal;
-    private final PeerQueries queries;
     private final BooleanSupplier hasLostLeader;
     private final Runnable recheck;
 
@@ -41,14 +40,12 @@ final class VoterCheck implements Predicate<ReplicaId> {
             AdminOwner replica,
             GroupView view,
             RemovalStatus removal,
-            PeerQueries queries,
             BooleanSupplier hasLostLeader,
             Runnable recheck) {
         this.loop = loop;
         this.replica = replica;
         this.view = view;
         this.removal = removal;
-        this.queries = queries;
         this.hasLostLeader = hasLostLeader;
         this.recheck = recheck;
     }
@@ -58,9 +55,9 @@ final class VoterCheck implements Predicate<ReplicaId> {
     public boolean test(ReplicaId voter) {
         long now = loop.clock().nanoTime();
         startNanos = Math.min(startNanos, now);
-        NodeId self = replica.self().node();
+        NodeId self = replica.core().self().node();
         if (voter.node().equals(self)) {
-            running = replica.self();
+            running = replica.core().self();
         }
         boolean isLate =
                 now - startNanos >= GRACE_TIMEOUTS * replica.options().electionTimeout().toNanos();
@@ -83,20 +80,21 @@ final class VoterCheck implements Predicate<ReplicaId> {
     private boolean isDown(NodeId node) {
         return running == null
                 && !replica.connections().getOrDefault(node, false)
-                && replica.nonMemberOn(node, Long.MIN_VALUE) == null;
+                && replica.core().nonMemberOn(node, Long.MIN_VALUE) == null;
     }
 
     private void poll(ReplicaId voter) {
-        if (!voter.equals(running) && !voter.node().equals(replica.self().node())) {
-            queries.identify(
+        if (!voter.equals(running) && !voter.node().equals(replica.core().self().node())) {
+            replica.identify(
                     voter.node(),
+                    loop.clock().nanoTime(),
                     responder -> {
                         running = responder;
                         loop.post(recheck);
                     });
         }
         if (readIndex == UNKNOWN && view.roleView().leader() != null) {
-            queries.readIndex(
+            replica.readIndex(
                     index -> {
                         readIndex = Math.min(readIndex, index);
                         loop.post(recheck); // the view is updated at the end of the turn

@@ -1,11 +1,12 @@
 package dev.lockstep.raft.runtime.capability;
 
 import dev.lockstep.raft.message.AttributesReply;
-import dev.lockstep.raft.message.RequestAttributes;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.options.PeerTimeouts;
+import dev.lockstep.raft.runtime.peer.PeerRequest;
+import dev.lockstep.raft.runtime.peer.PeerRequestFormat;
 import dev.lockstep.raft.runtime.turn.CoreLoop;
 import dev.lockstep.raft.spi.HostIdentity;
 import java.time.Duration;
@@ -207,7 +208,7 @@ public final class AttributeExchange {
         table.forgetConnection(node);
     }
 
-    public void onRequest(NodeId from, RequestAttributes request) {
+    public void onRequest(NodeId from, PeerRequest.Attributes request) {
         Map<String, String> all = new TreeMap<>(own.values());
         all.putAll(table.own().values());
         all.putAll(table.export());
@@ -223,11 +224,11 @@ public final class AttributeExchange {
         }
     }
 
-    public void onReply(NodeId from, AttributesReply reply) {
+    public void onReply(NodeId from, long id, Map<String, String> attributes) {
         Peer peer = peer(from);
-        if (peer.pendingRequest != NONE && reply.id() == peer.pendingRequest) {
+        if (peer.pendingRequest != NONE && id == peer.pendingRequest) {
             peer.pendingRequest = NONE;
-            Map<String, String> visible = new TreeMap<>(reply.attributes());
+            Map<String, String> visible = new TreeMap<>(attributes);
             peer.timeouts = Objects.requireNonNullElse(visible.remove(TIMEOUTS), "");
             reviewTimeouts();
             visible.keySet()
@@ -236,10 +237,10 @@ public final class AttributeExchange {
                                     HostCapabilities.isHidden(key)
                                             || CapabilityTable.isObservation(key));
             peer.attributes = Collections.unmodifiableMap(visible);
-            if (table.merge(reply.attributes())) {
+            if (table.merge(attributes)) {
                 observationsChanged();
             }
-            observe(from, HostCapabilities.in(reply.attributes()));
+            observe(from, HostCapabilities.in(attributes));
         }
     }
 
@@ -272,7 +273,8 @@ public final class AttributeExchange {
 
     private void send(Peer peer, long id, long retryNanos) {
         if (peer.pendingRequest == id) {
-            loop.send(peer.node, self, NO_GROUP, new RequestAttributes(id, version));
+            loop.send(
+                    peer.node, self, NO_GROUP, new PeerRequest.Attributes(id, version).toMessage());
             long nextNanos = Math.min(retryNanos + retryNanos / BACKOFF_DIVISOR, MAX_RETRY_NANOS);
             after(retryNanos, () -> send(peer, id, nextNanos));
         }
@@ -283,7 +285,7 @@ public final class AttributeExchange {
     }
 
     private long nextId() {
-        return ids.nextLong() | 1; // never NONE
+        return PeerRequestFormat.attributesId(ids.nextLong());
     }
 
     private Peer peer(NodeId node) {

@@ -220,7 +220,7 @@ public final class GroupLifecycle {
                     () -> {
                         if (replica != null) {
                             replica.core().readiness().closing();
-                            replica.reads().failReadiness(closedHere());
+                            replica.reads().comparison.fail(closedHere());
                         }
                         if (replica != null && replica.leads()) {
                             transferLeadership(

@@ -89,7 +89,7 @@ public final class OperatorHandle {
                 newCall(),
                 true,
                 (open, waiter) -> {
-                    if (open.admin().transferTargets().contains(peer)) {
+                    if (open.core().transferTargets().contains(peer)) {
                         open.core().expectLeader(peer);
                         open.admin().transfer(peer, untilNanos, waiter);
                     } else {
@@ -114,8 +114,7 @@ public final class OperatorHandle {
     public CompletableFuture<List<NodeId>> transferTargets() {
         // The completion loop runs no application code.
         Waiter<List<NodeId>> waiter = new Waiter<>(group.callbacks().completionLoop());
-        lifecycle.submit(
-                true, open -> waiter.succeed(open.admin().transferTargets()), waiter::fail);
+        lifecycle.submit(true, open -> waiter.succeed(open.core().transferTargets()), waiter::fail);
         return waiter.future();
     }
 

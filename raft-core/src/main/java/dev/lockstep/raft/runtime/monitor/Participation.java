@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.monitor;
 
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.peer.PeerRequest.NodeRole;
 
 /**
  * Records whether a group relies on the local replica. An empty replica cannot tell from its own
@@ -20,15 +21,6 @@ public final class Participation {
         REPLACED,
         /** The leader did not count its node as a voter. */
         NEW
-    }
-
-    /** The role of a node, in any incarnation, in the leader's configuration. */
-    public enum NodeRole {
-        VOTER,
-        /** It is joining an even number of voters, as one that replaces a lost voter does. */
-        COMPLETING,
-        LEARNER,
-        NONE
     }
 
     private volatile Origin origin = Origin.UNKNOWN;

@@ -184,7 +184,7 @@ public final class ProposalValidator {
         return command == null ? null : refusal(command);
     }
 
-    @Nullable HoldBack holdBack() {
+    public @Nullable HoldBack holdBack() {
         return holdBack;
     }
 

@@ -1,7 +1,5 @@
 package dev.lockstep.raft.runtime.proposal;
 
-import dev.lockstep.raft.message.CheckCommands;
-import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
@@ -9,6 +7,8 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.loop.MessageSender;
+import dev.lockstep.raft.runtime.peer.PeerRequest;
+import dev.lockstep.raft.runtime.peer.PendingRequests;
 import dev.lockstep.raft.runtime.proposal.HoldBack.Release;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,7 +19,6 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,14 +35,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Confined to the core loop.
  *
- * <p>A batch is one {@code CheckCommands} with up to {@code maxAppendBytes} of commands, and is
- * repeated after half an election timeout.
+ * <p>A batch is one request with up to {@code maxAppendBytes} of commands, and is repeated after
+ * half an election timeout.
  */
 public final class TrialDecoding {
     private static final int MAX_REASON_CHARS = 200;
 
     private final HoldBack holdBack;
     private final MessageSender network;
+    private final PendingRequests pending;
     private final LongSupplier ids;
     private final Predicate<NodeId> connected;
     private final Supplier<RaftOptions> options;
@@ -93,30 +93,19 @@ public final class TrialDecoding {
         }
     }
 
-    private TrialDecoding(
+    public TrialDecoding(
             HoldBack holdBack,
             MessageSender network,
+            PendingRequests pending,
             LongSupplier ids,
             Predicate<NodeId> connected,
             Supplier<RaftOptions> options) {
         this.holdBack = holdBack;
         this.network = network;
+        this.pending = pending;
         this.ids = ids;
         this.connected = connected;
         this.options = options;
-    }
-
-    /** Returns null for a state machine without a command schema. */
-    public static @Nullable TrialDecoding of(
-            ProposalValidator validator,
-            MessageSender network,
-            LongSupplier ids,
-            Predicate<NodeId> connected,
-            Supplier<RaftOptions> options) {
-        HoldBack holdBack = validator.holdBack();
-        return holdBack == null
-                ? null
-                : new TrialDecoding(holdBack, network, ids, connected, options);
     }
 
     /** Returns whether a member runs another release that must be asked. */
@@ -173,8 +162,8 @@ public final class TrialDecoding {
                 batch.awaited.stream().flatMap(release -> release.members().stream()).toList();
         if (missing.stream().allMatch(member -> isAway(member, nowNanos))
                 && holdBack.hasQuorumWithout(missing)) {
+            clear();
             decided = batch;
-            inFlight = null;
         }
     }
 
@@ -183,11 +172,12 @@ public final class TrialDecoding {
             unansweredSinceNanos.clear(); // a member may have returned, or this host was paused
         }
         sentNanos = nowNanos;
-        CheckCommands request = new CheckCommands(batch.id, batch.commands);
+        PeerRequest.Decoding request = new PeerRequest.Decoding(batch.id, batch.commands);
+        pending.expect(request, (from, failures) -> onResponse(batch, from, failures));
         for (Release release : batch.awaited) {
             for (ReplicaId member : release.members()) {
                 unansweredSinceNanos.putIfAbsent(member, nowNanos);
-                network.sendSoon(member, request);
+                network.sendSoon(member, request.toMessage());
             }
         }
     }
@@ -211,6 +201,9 @@ public final class TrialDecoding {
 
     /** Drops the batches, because no proposal waits for them. */
     void clear() {
+        if (inFlight != null) {
+            pending.forget(inFlight.id);
+        }
         inFlight = null;
         decided = null;
     }
@@ -224,33 +217,26 @@ public final class TrialDecoding {
         return options.get().electionTimeout().toNanos();
     }
 
-    /** Handles the reply and returns true if it is for the batch in flight. */
-    public boolean onReply(ReplicaId from, ProposalReply reply) {
+    /** Records any reply, even a late one, as a sign that the member runs. */
+    public void heard(ReplicaId from) {
         unansweredSinceNanos.remove(from);
-        Batch batch = inFlight;
-        if (batch == null || reply.id() != batch.id) {
-            return false;
-        }
-        String[] lines = reply.result().asString().split("\n", -1);
-        if (reply.outcome() == ProposalReply.Outcome.DONE
-                && lines.length == batch.commands.size()) {
+    }
+
+    private void onResponse(Batch batch, ReplicaId from, @Nullable List<String> failures) {
+        heard(from);
+        if (failures != null) {
             batch.awaited.removeIf(release -> release.members().contains(from));
-            for (int i = 0; i < lines.length; i++) {
-                if (!lines[i].isEmpty()) {
-                    batch.reasons.put(i, from.node() + " cannot decode it (" + lines[i] + ")");
+            for (int i = 0; i < failures.size(); i++) {
+                String why = failures.get(i);
+                if (!why.isEmpty()) {
+                    batch.reasons.put(i, from.node() + " cannot decode it (" + why + ")");
                 }
             }
         }
-        return true;
     }
 
-    /** Decodes another host's commands, and returns the result for the reply. */
-    public Payload answer(CheckCommands request) {
-        return Payload.of(
-                request.commands().stream().map(this::failureOf).collect(Collectors.joining("\n")));
-    }
-
-    private String failureOf(Payload command) {
+    /** Returns why this release cannot decode another host's command, or an empty text. */
+    public String failureOf(Payload command) {
         try {
             holdBack.decode(command);
             return "";
@@ -258,8 +244,7 @@ public final class TrialDecoding {
             // Input can exhaust a decoder's stack or heap. No state has changed.
             String message = e.getMessage();
             String reason = message == null || message.isEmpty() ? e.getClass().getName() : message;
-            return reason.substring(0, Math.min(reason.length(), MAX_REASON_CHARS))
-                    .replace('\n', ' ');
+            return reason.substring(0, Math.min(reason.length(), MAX_REASON_CHARS));
         }
     }
 }

@@ -3,7 +3,6 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.state.Outbox;
-import dev.lockstep.raft.message.RequestLogTime;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
@@ -14,6 +13,7 @@ import dev.lockstep.raft.runtime.monitor.ClockOffsetWarning;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
 import dev.lockstep.raft.runtime.monitor.StatusPublisher;
+import dev.lockstep.raft.runtime.peer.PeerRequest;
 import dev.lockstep.raft.runtime.time.LogClockSync;
 import dev.lockstep.raft.runtime.turn.CoreDriver;
 import dev.lockstep.raft.runtime.turn.GroupContext;
@@ -133,7 +133,7 @@ public final class Housekeeping {
         long timeoutNanos = driver.options().electionTimeout().toNanos();
         if (!node.equals(core.self().node())
                 && context.coreLoop().delays().startProbe(node, now, timeoutNanos)) {
-            sender.sendSoon(Outbox.anyOn(node), new RequestLogTime(now));
+            sender.sendSoon(Outbox.anyOn(node), new PeerRequest.LogTime(now).toMessage());
         }
     }
 

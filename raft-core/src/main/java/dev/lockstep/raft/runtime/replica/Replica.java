@@ -24,6 +24,7 @@ import dev.lockstep.raft.runtime.apply.DurableMachineState;
 import dev.lockstep.raft.runtime.apply.ResultPacer;
 import dev.lockstep.raft.runtime.apply.SessionMemory;
 import dev.lockstep.raft.runtime.apply.StateHashing;
+import dev.lockstep.raft.runtime.comparison.ReplicaComparison;
 import dev.lockstep.raft.runtime.duty.LeaderDuties;
 import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.monitor.ReplicaMeter;
@@ -31,6 +32,7 @@ import dev.lockstep.raft.runtime.monitor.StatusPublisher;
 import dev.lockstep.raft.runtime.proposal.AdmissionControl;
 import dev.lockstep.raft.runtime.proposal.AppendedProposals;
 import dev.lockstep.raft.runtime.proposal.LocalProposals;
+import dev.lockstep.raft.runtime.proposal.MemberReleases;
 import dev.lockstep.raft.runtime.proposal.ProposalMemory;
 import dev.lockstep.raft.runtime.proposal.ProposalValidator;
 import dev.lockstep.raft.runtime.request.RefusalCauses;
@@ -167,7 +169,9 @@ public final class Replica implements GroupTurn.Owner {
                         context::nextId,
                         context.callbacks().resultBatches());
         AppendedProposals appended = new AppendedProposals(local);
-        applyTracker = new ApplyTracker(driver, context, appended, hash -> reads().hashed(hash));
+        applyTracker =
+                new ApplyTracker(
+                        driver, context, appended, hash -> reads().comparison.hashed(hash));
         applier =
                 new Applier(
                         group,
@@ -180,15 +184,10 @@ public final class Replica implements GroupTurn.Owner {
                         applyTracker,
                         loop.clock(),
                         loop.metrics());
-        admin =
-                new ReplicaAdmin(
-                        driver,
-                        context,
-                        sender,
-                        replies,
-                        this::report,
-                        applier,
-                        callers.validator().releases());
+        admin = new ReplicaAdmin(driver, context, sender, this::report);
+        MemberReleases releases = callers.validator().releases();
+        ReplicaComparison comparison =
+                new ReplicaComparison(driver, context, admin, applier, releases);
         if (durable != null && machine instanceof DurableStateMachine own) {
             applier.watchStore(new ReplicaStore(driver, context, own).condition);
         }
@@ -214,7 +213,7 @@ public final class Replica implements GroupTurn.Owner {
                         loop.budget(),
                         context.applyQueue().load());
         pause = new OfferPause(driver, loop.clock());
-        reads = new ReplicaReads(driver, context, admin, applier, pause);
+        reads = new ReplicaReads(driver, context, admin.coordinator, comparison, applier, pause);
         proposals =
                 new ReplicaProposals(
                         driver,
@@ -226,21 +225,29 @@ public final class Replica implements GroupTurn.Owner {
                         appended,
                         proposalMemory,
                         sender,
+                        admin.pending(),
                         replies);
         limitSessions(host.sessionMemory().newShare());
         loader = new EntryLoader(driver, memory, context, store, host.readLoop());
-        TimerGate timers =
-                new TimerGate(
-                        driver, context, applier, sender, replies, callers.validator().releases());
+        TimerGate timers = new TimerGate(driver, context, admin, releases);
+        ReplicaResponder responder =
+                new ReplicaResponder(
+                        driver,
+                        context,
+                        replies,
+                        admin,
+                        comparison,
+                        proposals.trials,
+                        applier,
+                        logTime);
         messages =
                 new ReplicaMessages(
                         driver,
                         context,
                         sender,
                         proposals,
-                        reads,
                         admin,
-                        timers,
+                        responder,
                         loader,
                         snapshots,
                         logTime,
@@ -494,7 +501,7 @@ public final class Replica implements GroupTurn.Owner {
      * peer is still pending.
      */
     public boolean hasPendingResults() {
-        return proposals.hasPendingResults() || admin.hasChangeInFlight();
+        return proposals.hasPendingResults() || admin.coordinator.hasChangeInFlight();
     }
 
     /** Returns whether a leadership transfer or an election is in progress. */
@@ -578,7 +585,7 @@ public final class Replica implements GroupTurn.Owner {
     void connection(NodeId peer, boolean connected) {
         if (connected) {
             duties.peerConnected();
-            reads.mayBeComparable();
+            reads.comparison.askAgain();
         } else if (meter != null) {
             meter.disconnected(peer);
         }
@@ -675,12 +682,12 @@ public final class Replica implements GroupTurn.Owner {
     /** Fails all pending requests except the reads on the apply queue. */
     private void failWaiting(NotDone why) {
         events.fail(why);
-        admin.failCopyCounts(why);
+        admin.pending().failAll(why);
         proposals.failAll(why);
         reads.failWaiting(why);
         snapshots.failAll(why);
         writes.releaseMemory();
-        admin.failWaiting(why);
+        admin.coordinator.failAll(why);
     }
 
     /** Stops the state machine's work, because the host has failed. Thread-safe. */

@@ -113,7 +113,7 @@ final class ReplicaEffects implements Effect.Runner {
 
     @Override
     public void readReady(Effect.ReadReady effect) {
-        if (!admin.readReady(effect)) {
+        if (!admin.pending().deliverReadIndex(core.self(), effect.id(), effect.index())) {
             reads.ready(effect);
         }
     }
@@ -125,7 +125,7 @@ final class ReplicaEffects implements Effect.Runner {
 
     @Override
     public void transferAborted(Effect.TransferAborted effect) {
-        admin.transferAborted(effect);
+        admin.coordinator.transferAborted(effect);
     }
 
     @Override
@@ -138,12 +138,12 @@ final class ReplicaEffects implements Effect.Runner {
 
     @Override
     public void changeDone(Effect.ChangeDone effect) {
-        admin.changeDone(effect);
+        admin.coordinator.changeDone(effect);
     }
 
     @Override
     public void changeRefused(Effect.ChangeRefused effect) {
-        admin.changeRefused(effect);
+        admin.coordinator.changeRefused(effect);
     }
 
     @Override
@@ -154,9 +154,10 @@ final class ReplicaEffects implements Effect.Runner {
     /** Reports the core's configuration, or a later one that has removed this replica. */
     void report(Configuration now) {
         publisher.configurationChanged(now);
-        admin.configurationChanged(now);
+        admin.coordinator.configurationChanged(now);
+        admin.peerList.configurationChanged(now);
         duties.configurationChanged(now);
-        reads.mayBeComparable();
+        reads.comparison.askAgain();
         events.membershipChanged(now.membership().contains(core.self()));
     }
 
@@ -176,8 +177,7 @@ final class ReplicaEffects implements Effect.Runner {
     public void statesCompared(Effect.StatesCompared effect) {
         publisher.statesCompared(effect);
         if (effect.outcome() == Effect.StatesCompared.Outcome.NO_MAJORITY) {
-            admin.promptStateChecks();
-            reads.mayDiffer();
+            reads.comparison.recheckAll();
         }
     }
 
@@ -187,7 +187,7 @@ final class ReplicaEffects implements Effect.Runner {
         ReplicaId leader = effect.leader();
         if (driver.announced().leads() && role != Role.LEADER) {
             proposals.leadershipLost();
-            admin.leadershipLost();
+            admin.coordinator.leadershipLost();
             if (applier.hashing() != null) {
                 publisher.forgetDifference();
             }
@@ -210,7 +210,7 @@ final class ReplicaEffects implements Effect.Runner {
         if (leader != null) {
             leaderKnown.run();
         }
-        admin.leaderChanged(role, leader);
+        admin.coordinator.leaderChanged(role, leader);
     }
 
     @Override

@@ -5,10 +5,7 @@ import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
-import dev.lockstep.raft.message.CheckCommands;
-import dev.lockstep.raft.message.CheckState;
 import dev.lockstep.raft.message.CompressedChunk;
-import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.FetchSnapshot;
 import dev.lockstep.raft.message.ForwardProposal;
@@ -17,12 +14,12 @@ import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.LogTimeReply;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
-import dev.lockstep.raft.message.RequestChange;
-import dev.lockstep.raft.message.RequestLogTime;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.ReplicaMeter;
+import dev.lockstep.raft.runtime.peer.PeerRequest;
+import dev.lockstep.raft.runtime.peer.PeerRequestFormat;
 import dev.lockstep.raft.runtime.snapshot.ReplicaSnapshots;
 import dev.lockstep.raft.runtime.time.LogClockSync;
 import dev.lockstep.raft.runtime.turn.CoreDriver;
@@ -45,9 +42,8 @@ final class ReplicaMessages {
     private final CoreLoop loop;
     private final ReplicaSender sender;
     private final ReplicaProposals proposals;
-    private final ReplicaReads reads;
     private final ReplicaAdmin admin;
-    private final TimerGate timers;
+    private final PeerRequest.ReplicaHandler responder;
     private final EntryLoader loader;
     private final ReplicaSnapshots snapshots;
     private final LogClockSync logTime;
@@ -67,9 +63,8 @@ final class ReplicaMessages {
             GroupContext context,
             ReplicaSender sender,
             ReplicaProposals proposals,
-            ReplicaReads reads,
             ReplicaAdmin admin,
-            TimerGate timers,
+            PeerRequest.ReplicaHandler responder,
             EntryLoader loader,
             ReplicaSnapshots snapshots,
             LogClockSync logTime,
@@ -80,9 +75,8 @@ final class ReplicaMessages {
         this.context = context;
         this.loop = context.coreLoop();
         this.sender = sender;
-        this.reads = reads;
         this.admin = admin;
-        this.timers = timers;
+        this.responder = responder;
         this.loader = loader;
         this.proposals = proposals;
         this.snapshots = snapshots;
@@ -142,48 +136,26 @@ final class ReplicaMessages {
             deliver(from, message);
             onForward(from, forward);
         } else if (message instanceof ProposalReply reply) {
-            if (proposals.awaits(reply)
-                    || !(admin.onReply(from, reply)
-                            || reads.onReply(from, reply)
-                            || timers.onReply(from, reply))) {
+            if (proposals.awaits(reply) || !admin.pending().deliver(from, reply.id(), reply)) {
                 proposals.onReply(from, reply);
             }
         } else if (message instanceof AppendEntries append && throttle.drops(from, append)) {
             context.turn().schedule();
         } else if (message instanceof AppendEntries || message instanceof AppendAccepted) {
             deliver(from, message);
-        } else {
+        } else if (!PeerRequestFormat.dispatch(
+                from, driver.announced().leader(), message, responder)) {
             receiveOther(from, message);
         }
     }
 
-    /** Handles the messages that are not part of a write. */
+    /** Handles the messages that are neither part of a write nor a request to the runtime. */
     private void receiveOther(ReplicaId from, Message message) {
-        if (message instanceof RequestChange request) {
-            admin.onRequestChange(from, request);
-        } else if (message instanceof CountCopies count) {
-            admin.onCountCopies(from, count);
-        } else if (message instanceof CheckState check) {
-            if (from.equals(driver.announced().leader())) {
-                reads.mayDiffer();
-            } else {
-                admin.onCheckState(from, check);
-            }
-        } else if (message instanceof CheckCommands check) {
-            if (check.commands().isEmpty()) {
-                timers.onQuestion(from, check.id());
-            } else {
-                proposals.onCheckCommands(from, check);
-            }
-        } else if (message instanceof RequestLogTime request) {
-            if (!driver.isStopped()) {
-                logTime.onRequest(from, request);
-            }
-        } else if (message instanceof LogTimeReply reply) {
+        if (message instanceof LogTimeReply reply) {
             long now = loop.clock().nanoTime();
             long timeoutNanos = driver.options().electionTimeout().toNanos();
             loop.delays().responded(from.node(), reply.sentNanos(), now, timeoutNanos);
-            if (!admin.onReply(from, reply)) {
+            if (!admin.pending().deliver(from, reply.sentNanos(), reply)) {
                 logTime.onReply(from, reply);
             }
 
@@ -215,7 +187,7 @@ final class ReplicaMessages {
             driver.step(new Event.Received(from, message));
         }
         if (message instanceof FoundingState state) {
-            admin.onFoundingState(from.node(), state);
+            admin.peerList.received(from.node(), state);
         }
     }
 

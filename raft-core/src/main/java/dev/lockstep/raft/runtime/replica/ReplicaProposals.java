@@ -1,7 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.core.RaftCore;
-import dev.lockstep.raft.message.CheckCommands;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
@@ -13,9 +12,11 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.loop.MessageSender;
+import dev.lockstep.raft.runtime.peer.PendingRequests;
 import dev.lockstep.raft.runtime.proposal.AdmissionControl;
 import dev.lockstep.raft.runtime.proposal.AppendedProposals;
 import dev.lockstep.raft.runtime.proposal.Forwarder;
+import dev.lockstep.raft.runtime.proposal.HoldBack;
 import dev.lockstep.raft.runtime.proposal.LocalProposals;
 import dev.lockstep.raft.runtime.proposal.Proposal;
 import dev.lockstep.raft.runtime.proposal.ProposalGate;
@@ -53,7 +54,7 @@ public final class ReplicaProposals {
     private final RefusalCauses refusals;
     private final Forwarder forwarder;
     private final ProposalGate gate;
-    private final @Nullable TrialDecoding trials;
+    final @Nullable TrialDecoding trials;
     private final ReplySender replies;
 
     /** Learns from the leader's replies if a follower encodes no results; otherwise null. */
@@ -82,6 +83,7 @@ public final class ReplicaProposals {
             AppendedProposals appended,
             ProposalMemory memory,
             MessageSender network,
+            PendingRequests pending,
             ReplySender replies) {
         this.driver = driver;
         this.core = driver.core();
@@ -94,9 +96,17 @@ public final class ReplicaProposals {
         this.appended = appended;
         this.refusals = new RefusalCauses(admission::retryHint);
         this.forwarder = new Forwarder(local, refusals, network);
+        HoldBack holdBack = validator.holdBack(); // null without a command schema
         this.trials =
-                TrialDecoding.of(
-                        validator, network, context::nextId, this::isConnected, driver::options);
+                holdBack == null
+                        ? null
+                        : new TrialDecoding(
+                                holdBack,
+                                network,
+                                pending,
+                                context::nextId,
+                                this::isConnected,
+                                driver::options);
         this.gate =
                 new ProposalGate(
                         core,
@@ -172,16 +182,10 @@ public final class ReplicaProposals {
         return forwarder.awaitsReply(reply.id());
     }
 
-    void onCheckCommands(ReplicaId from, CheckCommands request) {
-        if (trials != null) {
-            replies.to(from, request.id()).done(0, trials.answer(request));
-        }
-    }
-
     void onReply(ReplicaId from, ProposalReply reply) {
         hasProposals = true;
-        if (trials != null && trials.onReply(from, reply)) {
-            return;
+        if (trials != null) {
+            trials.heard(from);
         }
         long now = driver.nowNanos();
         if (reply.outcome() == ProposalReply.Outcome.OVERLOADED) {

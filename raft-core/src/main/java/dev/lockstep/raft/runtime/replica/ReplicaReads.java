@@ -3,15 +3,15 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Lease;
-import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
-import dev.lockstep.raft.model.StateHash;
+import dev.lockstep.raft.runtime.admin.AdminCoordinator;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.apply.Applier;
+import dev.lockstep.raft.runtime.comparison.ReplicaComparison;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
 import dev.lockstep.raft.runtime.request.LeaseCheck;
 import dev.lockstep.raft.runtime.request.PendingCall;
@@ -38,7 +38,8 @@ public final class ReplicaReads {
     private final RaftCore core;
     private final AnnouncedRole announced;
     private final GroupContext context;
-    private final ReplicaAdmin admin;
+    private final AdminCoordinator admin;
+    public final ReplicaComparison comparison;
     private final Applier applier;
     private final OfferPause pause;
 
@@ -51,13 +52,11 @@ public final class ReplicaReads {
     /** Null until a call has waited for a leader. */
     private @Nullable LeaderWaitWarning waitWarning;
 
-    /** Null before the replica has caught up, and if it needs no comparison. */
-    private @Nullable OpeningComparison comparison;
-
     ReplicaReads(
             CoreDriver driver,
             GroupContext context,
-            ReplicaAdmin admin,
+            AdminCoordinator admin,
+            ReplicaComparison comparison,
             Applier applier,
             OfferPause pause) {
         this.driver = driver;
@@ -65,6 +64,7 @@ public final class ReplicaReads {
         this.announced = driver.announced();
         this.context = context;
         this.admin = admin;
+        this.comparison = comparison;
         this.applier = applier;
         this.pause = pause;
     }
@@ -158,7 +158,7 @@ public final class ReplicaReads {
     }
 
     void leaderChanged() {
-        mayBeComparable();
+        comparison.askAgain();
         if (reads != null) {
             reads.retry(Long.MAX_VALUE); // the former leader may never respond
         }
@@ -204,12 +204,8 @@ public final class ReplicaReads {
     }
 
     private void runUncompared(List<PendingRead<?>> ready, long submittedIndex) {
-        if (comparison == null && ready.stream().anyMatch(PendingRead::reportsReadiness)) {
-            comparison = new OpeningComparison(driver, context, admin, applier, submittedIndex);
-            comparison = comparison.start() ? comparison : null;
-        }
         List<PendingRead<?>> running = new ArrayList<>();
-        for (PendingRead<?> read : comparison == null ? ready : comparison.hold(ready)) {
+        for (PendingRead<?> read : comparison.hold(ready, submittedIndex)) {
             if (mustRefuse(read)) {
                 read.fail(differs());
             } else {
@@ -231,31 +227,6 @@ public final class ReplicaReads {
                 "the state of group "
                         + context.group()
                         + " on this host differs from the other replicas'; read from another host");
-    }
-
-    /** Reports an event after which a comparison may have another result. */
-    void mayBeComparable() {
-        if (comparison != null) {
-            comparison.askAgain();
-        }
-    }
-
-    void hashed(StateHash hash) {
-        if (comparison != null) {
-            comparison.hashed(hash);
-        }
-    }
-
-    /** Reports that the leader has found a difference, and no majority. */
-    void mayDiffer() {
-        if (comparison != null) {
-            comparison.resume();
-        }
-    }
-
-    /** Handles the reply and returns true if it concerns the opening comparison. */
-    boolean onReply(ReplicaId from, ProposalReply reply) {
-        return comparison != null && comparison.replied(from, reply);
     }
 
     boolean hasReads() {
@@ -289,14 +260,7 @@ public final class ReplicaReads {
 
     /** Fails the reads that are not on the apply queue. */
     void failWaiting(NotDone why) {
-        failReadiness(why);
+        comparison.fail(why);
         reads().failWaiting(read -> read.fail(why));
-    }
-
-    /** Fails the waits for readiness that depend on a comparison. */
-    public void failReadiness(NotDone why) {
-        if (comparison != null) {
-            comparison.fail(why);
-        }
     }
 }

@@ -1,25 +1,19 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.message.CheckCommands;
-import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
-import dev.lockstep.raft.runtime.apply.Applier;
+import dev.lockstep.raft.runtime.admin.AdminOwner;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.Throwables;
+import dev.lockstep.raft.runtime.peer.PeerRequest;
 import dev.lockstep.raft.runtime.proposal.MemberReleases;
 import dev.lockstep.raft.runtime.proposal.TimerValidation;
-import dev.lockstep.raft.runtime.request.Completion;
 import dev.lockstep.raft.runtime.turn.CoreDriver;
 import dev.lockstep.raft.runtime.turn.GroupContext;
-import dev.lockstep.raft.runtime.turn.ReplicaSender;
-import dev.lockstep.raft.runtime.turn.ReplySender;
-import dev.lockstep.raft.spi.ScheduledCommand;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -43,9 +37,8 @@ import org.slf4j.Logger;
  * <p>Equal versions prove nothing, because a deploy may leave the version to a second restart.
  * Confined to the core loop.
  *
- * <p>A {@code CheckCommands} without commands asks for the member's next scheduled command. A
- * different answer from a member that has applied less than the leader had at its first attempt
- * counts as silence.
+ * <p>A different answer from a member that has applied less than the leader had at its first
+ * attempt counts as silence.
  */
 final class TimerGate {
     private static final Logger LOG = Loggers.of(TimerGate.class);
@@ -53,9 +46,7 @@ final class TimerGate {
 
     private final CoreDriver driver;
     private final GroupContext context;
-    private final Applier applier;
-    private final ReplicaSender sender;
-    private final ReplySender replies;
+    private final AdminOwner peers;
     private final MemberReleases releases;
 
     /** Null until this replica has led while such a command was due. */
@@ -66,7 +57,7 @@ final class TimerGate {
     /** The questions of one term. */
     private static final class Survey {
         final long term;
-        final long id;
+        final PeerRequest.NextTimer request;
         final Map<ReplicaId, Member> members = new TreeMap<>();
         @Nullable Payload command;
 
@@ -77,7 +68,18 @@ final class TimerGate {
 
         Survey(long term, long id) {
             this.term = term;
-            this.id = id;
+            this.request = new PeerRequest.NextTimer(id);
+        }
+
+        void onResponse(ReplicaId from, PeerRequest.@Nullable Scheduled next) {
+            Member member = members.get(from);
+            if (member != null && next != null) {
+                boolean agrees = Objects.equals(next.command(), command);
+                member.agreed = agrees ? command : member.agreed;
+                if (agrees || next.appliedIndex() >= commandIndex) {
+                    member.silentSinceNanos = NEVER;
+                }
+            }
         }
     }
 
@@ -88,18 +90,10 @@ final class TimerGate {
         long silentSinceNanos = NEVER;
     }
 
-    TimerGate(
-            CoreDriver driver,
-            GroupContext context,
-            Applier applier,
-            ReplicaSender sender,
-            ReplySender replies,
-            MemberReleases releases) {
+    TimerGate(CoreDriver driver, GroupContext context, AdminOwner peers, MemberReleases releases) {
         this.driver = driver;
         this.context = context;
-        this.applier = applier;
-        this.sender = sender;
-        this.replies = replies;
+        this.peers = peers;
         this.releases = releases;
     }
 
@@ -145,7 +139,11 @@ final class TimerGate {
     private Survey surveyOf(Payload command) {
         long term = driver.core().term();
         if (survey == null || survey.term != term) {
+            if (survey != null) {
+                peers.pending().forget(survey.request.id());
+            }
             survey = new Survey(term, context.nextId());
+            peers.pending().expect(survey.request, survey::onResponse);
         }
         if (!Objects.equals(command, survey.command)) {
             survey.command = command;
@@ -171,50 +169,13 @@ final class TimerGate {
             return true;
         }
         member.silentSinceNanos = Math.min(member.silentSinceNanos, driver.nowNanos());
-        boolean unused = sender.sendSoon(replica, new CheckCommands(current.id, List.of()));
+        boolean unused = peers.sendSoon(replica, current.request.toMessage());
         return isLower || !hasTimedOut(member.silentSinceNanos);
     }
 
     private boolean hasTimedOut(long sinceNanos) {
         return sinceNanos != NEVER
                 && driver.nowNanos() - sinceNanos >= driver.options().electionTimeout().toNanos();
-    }
-
-    /** Handles the reply and returns true if it answers a question of this class. */
-    boolean onReply(ReplicaId from, ProposalReply reply) {
-        if (survey == null || reply.id() != survey.id) {
-            return false;
-        }
-        Member member = survey.members.get(from);
-        if (member != null && reply.outcome() == ProposalReply.Outcome.DONE) {
-            Payload answer = reply.result();
-            boolean agrees = answer.size() > 0 && Objects.equals(answer.from(1), survey.command);
-            if (agrees) {
-                member.agreed = survey.command;
-            }
-            if (agrees || reply.index() >= survey.commandIndex) {
-                member.silentSinceNanos = NEVER;
-            }
-        }
-        return true;
-    }
-
-    /** Tells the leader which command this replica's state machine has scheduled. */
-    void onQuestion(ReplicaId from, long id) {
-        if (!driver.isStopped()) {
-            Completion reply = replies.to(from, id);
-            applier.peekSchedule((next, index) -> reply.done(index, answer(next)));
-        }
-    }
-
-    /** The first byte tells an empty command from none. */
-    private static Payload answer(@Nullable ScheduledCommand<Payload> next) {
-        if (next == null) {
-            return Payload.EMPTY;
-        }
-        ByteBuffer bytes = ByteBuffer.allocate(1 + next.command().size()).put((byte) 1);
-        next.command().writeTo(bytes);
-        return Payload.wrap(bytes.array());
     }
 
     private void warnOnce(Exception cause) {

@@ -1,7 +1,6 @@
 package dev.lockstep.raft.runtime.request;
 
 import dev.lockstep.raft.message.ProposalReply;
-import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
@@ -30,45 +29,6 @@ public final class ReplyFields {
     /** Returns the text of a reply that is neither {@code DONE} nor {@code OVERLOADED}. */
     public static String explanation(ProposalReply reply) {
         return reply.result().asString();
-    }
-
-    // ---- DONE, for a CountCopies request ----
-
-    public static Payload encodeCopyCount(int copies) {
-        return Payload.of((long) copies);
-    }
-
-    public static int copyCount(ProposalReply reply) {
-        return (int) reply.result().asLong();
-    }
-
-    // ---- DONE, for a CheckState request ----
-
-    /** The answer that stands for both {@code CLEARED} and {@code UNCOMPARED}. */
-    private static final Payload UNSPECIFIC = Payload.of(1L);
-
-    public static Payload encodeStanding(Standing standing, boolean specific) {
-        return switch (standing) {
-            case PENDING -> Payload.of(0L);
-            case DIFFERS -> Payload.of(2L);
-            case CLEARED -> specific ? Payload.of(3L) : UNSPECIFIC;
-            case UNCOMPARED -> specific ? Payload.of(4L) : UNSPECIFIC;
-        };
-    }
-
-    /** Returns whether a leader of 0.5 has answered that the state agrees or cannot be compared. */
-    public static boolean isUnspecific(ProposalReply reply) {
-        return reply.result().equals(UNSPECIFIC);
-    }
-
-    /** Takes an answer that a later version may add for {@code PENDING}. */
-    public static Standing standing(ProposalReply reply) {
-        for (Standing standing : Standing.values()) {
-            if (encodeStanding(standing, true).equals(reply.result())) {
-                return standing;
-            }
-        }
-        return isUnspecific(reply) ? Standing.CLEARED : Standing.PENDING;
     }
 
     // ---- NOT_LEADER ----

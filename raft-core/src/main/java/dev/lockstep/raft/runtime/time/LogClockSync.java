@@ -3,12 +3,12 @@ package dev.lockstep.raft.runtime.time;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.message.LogTimeReply;
 import dev.lockstep.raft.message.Message;
-import dev.lockstep.raft.message.RequestLogTime;
 import dev.lockstep.raft.message.RequestPreVote;
 import dev.lockstep.raft.message.RequestVote;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.loop.MessageSender;
+import dev.lockstep.raft.runtime.peer.PeerRequest;
 import dev.lockstep.raft.spi.Clock;
 
 /**
@@ -82,7 +82,7 @@ public final class LogClockSync {
             return;
         }
         askedNanos = nowNanos;
-        sender.sendSoon(leader, new RequestLogTime(nowNanos));
+        sender.sendSoon(leader, new PeerRequest.LogTime(nowNanos).toMessage());
     }
 
     /**
@@ -90,14 +90,14 @@ public final class LogClockSync {
      */
     public void beforeSending(ReplicaId to, Message message) {
         if (!precise && (message instanceof RequestPreVote || message instanceof RequestVote)) {
-            sender.sendSoon(to, new RequestLogTime(hostClock.nanoTime()));
+            sender.sendSoon(to, new PeerRequest.LogTime(hostClock.nanoTime()).toMessage());
         }
     }
 
-    public void onRequest(ReplicaId from, RequestLogTime request) {
+    public void onRequest(ReplicaId from, PeerRequest.LogTime request) {
         long now = hostClock.nanoTime();
         advance(now, hostClock.wallMillis());
-        sender.sendSoon(from, clock.reply(request.sentNanos(), now));
+        sender.sendSoon(from, clock.reply(request.id(), now));
     }
 
     public void onReply(ReplicaId from, LogTimeReply reply) {

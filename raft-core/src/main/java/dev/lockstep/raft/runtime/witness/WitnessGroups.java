@@ -1,16 +1,13 @@
 package dev.lockstep.raft.runtime.witness;
 
 import dev.lockstep.raft.core.event.Event;
-import dev.lockstep.raft.message.AttributesReply;
 import dev.lockstep.raft.message.FoundingState;
-import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.logging.Loggers;
-import dev.lockstep.raft.runtime.monitor.Participation.NodeRole;
 import dev.lockstep.raft.runtime.opening.HostGroups;
 import dev.lockstep.raft.runtime.opening.NewGroups;
 import dev.lockstep.raft.runtime.turn.CoreLoop;
@@ -21,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -100,35 +98,30 @@ public final class WitnessGroups {
         }
     }
 
-    /** Looks at every incoming message, and returns whether it needs no further handling. */
-    public boolean consumes(Envelope envelope) {
-        Message message = envelope.message();
-        long key = envelope.group();
-        NodeId from = envelope.from().node();
-        if (GroupNames.isRequest(message)) {
-            if (!isWitness) { // two witnesses would keep each other's groups open
-                loop.post(() -> names.respond(from, key));
-            }
-            return true;
+    /** Responds to a request for a name. Two witnesses would keep each other's groups open. */
+    public void tellName(NodeId to, long key) {
+        if (!isWitness) {
+            loop.post(() -> names.respond(to, key));
         }
-        if (GroupNames.isReply(message)) {
-            GroupHandle asker = open.get(key);
-            NodeRole role = GroupNames.roleIn((AttributesReply) message);
-            if (asker != null && role != null && !asker.view().participation().isMember()) {
-                asker.view().participation().leaderReported(role);
-            }
-            if (active && key != GroupNames.ALL) { // an older host replies with its attributes
-                loop.post(() -> onReply(from, key, (AttributesReply) message));
-            }
-            return true;
-        }
-        if (active && key != GroupNames.ALL && !open.containsKey(key)) {
-            loop.post(() -> names.ask(from, key));
-        }
-        return message instanceof FoundingState state && consumes(envelope.from(), key, state);
     }
 
-    private boolean consumes(ReplicaId from, long key, FoundingState state) {
+    /** Opens or closes a group, of which a host has told the name or that it lacks it. */
+    public void named(NodeId from, long key, @Nullable String name) {
+        if (active && key != GroupNames.ALL) { // an older host replies with its attributes
+            loop.post(() -> openOrClose(from, key, name));
+        }
+    }
+
+    /** Looks at every message for a group, and returns whether it must be dropped. */
+    public boolean drops(Envelope envelope) {
+        long key = envelope.group();
+        ReplicaId from = envelope.from();
+        if (active && key != GroupNames.ALL && !open.containsKey(key)) {
+            loop.post(() -> names.ask(from.node(), key));
+        }
+        if (!(envelope.message() instanceof FoundingState state)) {
+            return false;
+        }
         GroupHandle group = open.get(key);
         if (group == null || group.view().history() != null) {
             return false;
@@ -148,10 +141,10 @@ public final class WitnessGroups {
         return false;
     }
 
-    private void onReply(NodeId from, long key, AttributesReply reply) {
+    private void openOrClose(NodeId from, long key, @Nullable String name) {
         GroupHandle handle = open.get(key);
         try {
-            GroupId group = GroupNames.groupIn(reply);
+            GroupId group = name == null ? null : GroupId.of(name);
             if (handle == null && group != null) {
                 GroupHandle unused = groups.openAnnounced(group);
                 LOG.info("Opened group {} as a witness, because {} runs it", group, from);

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.runtime.admin;
+package dev.lockstep.raft.runtime.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,7 +10,6 @@ import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
-import dev.lockstep.raft.runtime.request.ReplyFields;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
@@ -34,7 +33,8 @@ class RemovalNoticeTest {
 
     @Test
     void repliesOfEarlierVersionsAndTruncatedOnesAreNoNotice() {
-        assertThat(RemovalNotice.in(reply(Outcome.DONE, ReplyFields.encodeCopyCount(0)))).isNull();
+        assertThat(RemovalNotice.in(reply(Outcome.DONE, PeerRequestFormat.encodeCopyCount(0))))
+                .isNull();
         assertThat(RemovalNotice.in(reply(Outcome.NOT_LEADER, Payload.EMPTY))).isNull();
         byte[] whole = NOTICE.encode().toByteArray();
         for (int size = 0; size < whole.length; size++) {

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.runtime.admin;
+package dev.lockstep.raft.runtime.peer;
 
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.model.Configuration;
@@ -12,17 +12,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The response to a replica that asks whether it is still a member, and is not.
  *
- * <p>The question is a {@code CountCopies} for {@link #QUESTION_INDEX}. Versions before 0.6 respond
- * to it with a count or a refusal, which is no notice. The result of the reply holds the halves of
- * the history, the term and index of the commit, and the configuration's index, as big-endian
- * longs, and then the membership in {@link MembershipFormat}.
- *
  * @param history the UUID of the sender's bootstrap record
  * @param commit the sender's last committed entry
  * @param configuration the configuration in effect at that entry
  */
-record RemovalNotice(UUID history, LogPosition commit, Configuration configuration) {
-    static final long QUESTION_INDEX = Long.MAX_VALUE;
+public record RemovalNotice(UUID history, LogPosition commit, Configuration configuration) {
 
     private static final int HEADER_BYTES = 5 * Long.BYTES;
 
@@ -30,11 +24,11 @@ record RemovalNotice(UUID history, LogPosition commit, Configuration configurati
      * Returns whether the notice outdates a log. It does not if the log has a later entry, which
      * could add the replica again and still commit.
      */
-    boolean supersedes(@Nullable UUID ofHistory, LogPosition last) {
+    public boolean supersedes(@Nullable UUID ofHistory, LogPosition last) {
         return history.equals(ofHistory) && commit.compareTo(last) >= 0;
     }
 
-    Payload encode() {
+    public Payload encode() {
         Payload members = MembershipFormat.encode(configuration.membership());
         ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + members.size());
         out.putLong(history.getMostSignificantBits()).putLong(history.getLeastSignificantBits());

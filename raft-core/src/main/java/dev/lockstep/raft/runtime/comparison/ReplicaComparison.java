@@ -1,0 +1,280 @@
+package dev.lockstep.raft.runtime.comparison;
+
+import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.message.Standing;
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.StateHash;
+import dev.lockstep.raft.runtime.admin.AdminOwner;
+import dev.lockstep.raft.runtime.apply.Applier;
+import dev.lockstep.raft.runtime.apply.StateHashing;
+import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.monitor.ComparisonStatus;
+import dev.lockstep.raft.runtime.peer.PeerRequest;
+import dev.lockstep.raft.runtime.peer.PeerRequest.Verdict;
+import dev.lockstep.raft.runtime.proposal.MemberReleases;
+import dev.lockstep.raft.runtime.request.PendingRead;
+import dev.lockstep.raft.runtime.turn.CoreDriver;
+import dev.lockstep.raft.runtime.turn.GroupContext;
+import dev.lockstep.raft.spi.EventLoop;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Runs a replica's {@link OpeningComparison}, and holds back its readiness meanwhile. A rolling
+ * deploy of a release that computes another state thus stops at the first host. A difference is
+ * recorded on disk. Confined to the core loop.
+ *
+ * <p>Until it has a result, the replica reports priority 0, so that neither priority nor balancing
+ * chooses it. One that differs reports a stall of a reserved length, which leaders of earlier
+ * versions avoid too.
+ */
+public final class ReplicaComparison {
+    private static final Logger LOG = Loggers.of(OpeningComparison.class);
+
+    private final CoreDriver driver;
+    private final RaftCore core;
+    private final GroupContext context;
+    private final AdminOwner peers;
+    private final Applier applier;
+    private final MemberReleases releases;
+
+    /** The barriers that report readiness. */
+    private final List<PendingRead<?>> barriers = new ArrayList<>();
+
+    /** Null before the replica has caught up, and if it needs no comparison. */
+    private @Nullable OpeningComparison opening;
+
+    public ReplicaComparison(
+            CoreDriver driver,
+            GroupContext context,
+            AdminOwner peers,
+            Applier applier,
+            MemberReleases releases) {
+        this.driver = driver;
+        this.core = driver.core();
+        this.context = context;
+        this.peers = peers;
+        this.applier = applier;
+        this.releases = releases;
+    }
+
+    /** Takes the barriers that must wait from reads that could run now, and returns the rest. */
+    public List<PendingRead<?>> hold(List<PendingRead<?>> reads, long submittedIndex) {
+        if (opening == null && reads.stream().anyMatch(PendingRead::reportsReadiness)) {
+            start(submittedIndex);
+        }
+        if (opening == null || core.ownStanding().compareTo(Standing.UNCOMPARED) >= 0) {
+            return reads;
+        }
+        barriers.removeIf(PendingRead::endIfAbandoned);
+        reads.stream().filter(PendingRead::reportsReadiness).forEach(barriers::add);
+        return reads.stream().filter(read -> !read.reportsReadiness()).toList();
+    }
+
+    private void start(long afterIndex) {
+        long id = context.nextId();
+        if (!driver.options().compareStateOnOpen() || driver.options().compareStateEvery() == 0) {
+            publish(ComparisonStatus.skipped("an option turns the comparison off"), 0);
+            return;
+        }
+        boolean isPending = core.ownStanding() == Standing.PENDING;
+        ComparisonStatus known = isPending ? ComparisonStatus.PENDING : context.view().comparison();
+        PollSchedule polls =
+                new PollSchedule(driver, id, driver::nowNanos, nanos -> after(nanos, this::poll));
+        OpeningComparison made = new OpeningComparison(id, afterIndex, known, polls, this::publish);
+        if (isPending && !core.hasCommands()) {
+            made.settle(ComparisonStatus.CLEARED);
+        }
+        applier.offersHash(offer -> context.turn().post(() -> onOffer(made, offer)));
+        opening = core.ownStanding() == Standing.CLEARED ? null : made;
+    }
+
+    private void onOffer(OpeningComparison made, Applier.HashOffer offer) {
+        if (offer == Applier.HashOffer.NONE) {
+            if (core.ownStanding() != Standing.DIFFERS) { // dropping the hash repairs nothing
+                made.settle(
+                        ComparisonStatus.skipped(
+                                "the state machine has no stateHash or stateHasher, or its store"
+                                        + " keeps no row hash"));
+            }
+        } else if (offer == Applier.HashOffer.THROWS) {
+            made.notCompared(OpeningComparison.THROWS);
+        } else if (opening != null && isRunning()) {
+            if (core.ownStanding() == Standing.PENDING) {
+                context.view().comparison(ComparisonStatus.PENDING);
+            }
+            opening.start();
+            poll();
+        }
+    }
+
+    public void hashed(StateHash hash) {
+        if (opening != null && opening.hashed(hash)) {
+            // The pause has grown while no answer was possible. The poll stays as it is, because
+            // it measures the wait.
+            after(opening.polls.shortestPauseNanos(), this::askIfWaiting);
+        }
+    }
+
+    private void askIfWaiting() {
+        if (opening != null && opening.phase() == OpeningComparison.Phase.WAITING && isRunning()) {
+            ask(opening);
+        }
+    }
+
+    /** Asks again soon, because the leader or its peers have changed. */
+    public void askAgain() {
+        if (opening != null) {
+            opening.askAgain();
+        }
+    }
+
+    /** Asks again even if cleared: a release's effect may show only with a later command. */
+    public void recheck() {
+        if (opening != null && opening.resume()) {
+            context.turn().post(this::poll);
+        }
+    }
+
+    private void poll() {
+        if (opening != null && opening.phase() != OpeningComparison.Phase.OVER && isRunning()) {
+            boolean isLed = driver.announced().leader() != null;
+            opening.poll(isLed, hashing(StateHashing::isRunning), hashing(StateHashing::hasFailed));
+            ask(opening);
+        }
+    }
+
+    private void ask(OpeningComparison asking) {
+        ReplicaId leader = driver.announced().leader();
+        if (leader == null) {
+            return;
+        }
+        PeerRequest.Comparison request = asking.nextRequest();
+        if (driver.announced().leads()) {
+            onVerdict(asking, leader, new Verdict(standingOf(leader, request), true));
+        } else {
+            peers.pending().expect(request, (from, verdict) -> onVerdict(asking, from, verdict));
+            peers.sendSoon(leader, request.toMessage());
+        }
+    }
+
+    private void onVerdict(OpeningComparison asking, ReplicaId from, @Nullable Verdict verdict) {
+        asking.polls.heardLeader();
+        // A former leader may have decided a tie the other way.
+        if (verdict != null && from.equals(driver.announced().leader()) && isRunning()) {
+            asking.onVerdict(verdict, hashing(StateHashing::hasFailed));
+        }
+    }
+
+    private void publish(ComparisonStatus status, long afterIndex) {
+        Standing before = core.ownStanding();
+        Standing now = status.standing();
+        if (!isRunning()) {
+            return;
+        }
+        context.view().comparison(status);
+        if (now == before) {
+            return;
+        }
+        driver.step(new Event.StandingChanged(now, afterIndex));
+        boolean differs = now == Standing.DIFFERS;
+        if (differs || before == Standing.DIFFERS) {
+            OptionalLong scheme = differs ? OptionalLong.of(status.scheme()) : OptionalLong.empty();
+            context.coreLoop().faults().recordDifference(context.group(), scheme);
+        }
+        log(status, before);
+        if (!differs && !barriers.isEmpty()) {
+            applier.query(List.copyOf(barriers));
+            barriers.clear();
+        }
+    }
+
+    private void log(ComparisonStatus status, Standing before) {
+        if (status.standing() == Standing.DIFFERS) {
+            context.log().error(LOG, "{}: this replica {}", context.group(), status.notReady());
+        } else if (status.standing() == Standing.UNCOMPARED) {
+            context.log()
+                    .warn(
+                            LOG,
+                            "{}: this replica is ready although its state could not be compared: {}",
+                            context.group(),
+                            status.cause());
+        } else if (before != Standing.PENDING) {
+            context.log()
+                    .info(
+                            LOG,
+                            "{}: the state of this replica is accepted: {}",
+                            context.group(),
+                            status.cause() == null ? "no full voter differs" : status.cause());
+        }
+    }
+
+    /** Fails the barriers, because the replica has halted or is closing. */
+    public void fail(NotDone why) {
+        barriers.forEach(barrier -> barrier.fail(why));
+        barriers.clear();
+    }
+
+    private EventLoop.Cancellation after(long nanos, Runnable task) {
+        return context.afterUnlessStopped(nanos, () -> context.turn().post(task));
+    }
+
+    private boolean isRunning() {
+        return !context.isClosing() && !driver.isStopped();
+    }
+
+    private boolean hashing(Predicate<StateHashing> condition) {
+        StateHashing hashing = applier.hashing();
+        return hashing != null && condition.test(hashing);
+    }
+
+    // ---- on the leader ----
+
+    /** Makes the full voters ask for their standing again, because replicas differ. */
+    public void recheckAll() {
+        Configuration configuration = context.view().configuration();
+        if (configuration == null) {
+            return;
+        }
+        for (ReplicaId voter : configuration.membership().voters()) {
+            if (!voter.isWitness() && !voter.equals(core.self())) {
+                peers.sendSoon(voter, new PeerRequest.Recheck(context.nextId()).toMessage());
+            }
+        }
+        recheck();
+    }
+
+    /** Returns a replica's standing with this leader, and starts the comparison that it needs. */
+    public Standing standingOf(ReplicaId replica, PeerRequest.Comparison request) {
+        Standing standing = core.standing(replica, request.afterIndex());
+        if (standing == Standing.PENDING) {
+            boolean hasParts = hashing(StateHashing::mayHaveParts);
+            long lastIndex = core.lastIndex();
+            driver.step(new Event.CompareUrgently(request.afterIndex(), hasParts));
+            if (request.retry() && core.lastIndex() == lastIndex) {
+                // Versions before 0.7 may miss a comparison without parts, because they wait for
+                // their budget. Parts come second, because they can exhaust the heap of 0.6.
+                boolean mayOmitParts = hasParts && !hasEarlierVersion();
+                driver.step(new Event.CompareUrgently(Long.MAX_VALUE, mayOmitParts));
+            }
+        }
+        return standing;
+    }
+
+    private boolean hasEarlierVersion() {
+        Configuration members = context.view().configuration();
+        return members == null
+                || members.membership().replicas().stream()
+                        .anyMatch(
+                                each ->
+                                        !each.isWitness()
+                                                && releases.lacksUrgentWhole(each.node()));
+    }
+}

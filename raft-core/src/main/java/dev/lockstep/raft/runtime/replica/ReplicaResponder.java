@@ -1,0 +1,103 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.message.Standing;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.apply.Applier;
+import dev.lockstep.raft.runtime.comparison.ReplicaComparison;
+import dev.lockstep.raft.runtime.peer.PeerRequest;
+import dev.lockstep.raft.runtime.peer.PeerRequestFormat;
+import dev.lockstep.raft.runtime.proposal.TrialDecoding;
+import dev.lockstep.raft.runtime.request.ReplyCompletion;
+import dev.lockstep.raft.runtime.time.LogClockSync;
+import dev.lockstep.raft.runtime.turn.CoreDriver;
+import dev.lockstep.raft.runtime.turn.GroupContext;
+import dev.lockstep.raft.runtime.turn.ReplySender;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Responds to the requests that peers send to one replica. Confined to the core loop. */
+record ReplicaResponder(
+        CoreDriver driver,
+        GroupContext context,
+        ReplySender replies,
+        ReplicaAdmin admin,
+        ReplicaComparison comparison,
+        @Nullable TrialDecoding trials,
+        Applier applier,
+        LogClockSync logTime)
+        implements PeerRequest.ReplicaHandler {
+
+    @Override
+    public void handle(ReplicaId from, PeerRequest.CopyCount request) {
+        count(replies.to(from, request.id()), request.index(), driver.announced().leads());
+    }
+
+    @Override
+    public void handle(ReplicaId from, PeerRequest.Leadership request) {
+        // A change follows, to which a closing leader may never respond.
+        boolean leads = driver.announced().leads() && !context.isClosing();
+        count(replies.to(from, request.id()), 0, leads);
+    }
+
+    private void count(ReplyCompletion reply, long index, boolean leads) {
+        if (leads) {
+            reply.done(index, PeerRequestFormat.encodeCopyCount(admin.countCopies(index)));
+        } else {
+            reply.notLeader();
+        }
+    }
+
+    @Override
+    public void handle(ReplicaId from, PeerRequest.Change request) {
+        Ticket ticket = new Ticket(from, request.id());
+        ReplyCompletion reply = replies.to(from, request.id());
+        admin.coordinator.changeFor(ticket, reply, context.nextId(), request.change());
+    }
+
+    @Override
+    public void handle(ReplicaId from, PeerRequest.Removal request) {
+        admin.coordinator.removal().onQuestion(from, replies.to(from, request.id()));
+    }
+
+    @Override
+    public void handle(ReplicaId from, PeerRequest.Decoding request) {
+        if (trials != null) {
+            List<String> failures = request.commands().stream().map(trials::failureOf).toList();
+            replies.to(from, request.id()).done(0, PeerRequestFormat.encodeFailures(failures));
+        }
+    }
+
+    @Override
+    public void handle(ReplicaId from, PeerRequest.NextTimer request) {
+        if (!driver.isStopped()) {
+            ReplyCompletion reply = replies.to(from, request.id());
+            applier.peekSchedule((next, at) -> reply.done(at, PeerRequestFormat.encodeTimer(next)));
+        }
+    }
+
+    @Override
+    public void handle(ReplicaId from, PeerRequest.Comparison request) {
+        ReplyCompletion reply = replies.to(from, request.id());
+        if (driver.announced().leads()) {
+            Standing standing = comparison.standingOf(from, request);
+            Payload result = PeerRequestFormat.encodeStanding(standing, request.specific());
+            reply.done(request.afterIndex(), result);
+        } else {
+            reply.notLeader();
+        }
+    }
+
+    @Override
+    public void handle(ReplicaId from, PeerRequest.Recheck request) {
+        comparison.recheck();
+    }
+
+    @Override
+    public void handle(ReplicaId from, PeerRequest.LogTime request) {
+        if (!driver.isStopped()) {
+            logTime.onRequest(from, request);
+        }
+    }
+}
