@@ -307,7 +307,6 @@ public final class HostRuntime {
                 new GuardedReceiver(
                         new TransportReceiver(
                                 hostLoops,
-                                hostLoops.first().failureDetector(),
                                 attributes,
                                 witnesses,
                                 census,

@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.FoundingState.Topic;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
@@ -56,7 +57,6 @@ final class TransportReceiver implements Transport.Receiver, PeerRequest.HostHan
 
     TransportReceiver(
             CoreLoops loops,
-            HostFailureDetector failureDetector,
             AttributeExchange attributes,
             WitnessGroups witnesses,
             GroupCensus census,
@@ -66,7 +66,7 @@ final class TransportReceiver implements Transport.Receiver, PeerRequest.HostHan
             Refusals refusals,
             RaftListener listener) {
         this.loops = loops;
-        this.failureDetector = failureDetector;
+        this.failureDetector = loops.first().failureDetector();
         this.attributes = attributes;
         this.witnesses = witnesses;
         this.census = census;
@@ -126,7 +126,7 @@ final class TransportReceiver implements Transport.Receiver, PeerRequest.HostHan
     @Override
     public void received(Envelope envelope) {
         failureDetector.heard(envelope.from().node());
-        if (PeerRequestFormat.dispatch(envelope, this, census.pending())
+        if (PeerRequestFormat.dispatch(envelope, this, census.pending)
                 || witnesses.drops(envelope)) {
             return;
         }
@@ -186,28 +186,17 @@ final class TransportReceiver implements Transport.Receiver, PeerRequest.HostHan
     private void respondForUnopened(Envelope request, FoundingState probe) {
         HostIdentity self = store.identity();
         boolean isStored = store.holds(request.group());
-        boolean asksIfOpen = probe.topic() == FoundingState.Topic.UNOPENED;
+        boolean asksIfOpen = probe.topic() == Topic.UNOPENED;
         boolean responds =
                 asksIfOpen
                         ? isStored || probe.founding() != null // else the group may be new
                         : !isStored && !probe.initialNodes().contains(self.node());
         if (!probe.answer() && responds) {
             ReplicaId sender = new ReplicaId(self.node(), self.incarnation());
-            FoundingState nothing =
-                    new FoundingState(List.of(), null, true)
-                            .with(
-                                    asksIfOpen
-                                            ? FoundingState.Topic.UNOPENED
-                                            : FoundingState.Topic.RECORD);
-            loops.first()
-                    .post(
-                            () ->
-                                    loops.first()
-                                            .send(
-                                                    request.from().node(),
-                                                    sender,
-                                                    request.group(),
-                                                    nothing));
+            Topic topic = asksIfOpen ? Topic.UNOPENED : Topic.RECORD;
+            FoundingState nothing = new FoundingState(List.of(), null, true).with(topic);
+            CoreLoop first = loops.first();
+            first.post(() -> first.send(request.from().node(), sender, request.group(), nothing));
         }
     }
 

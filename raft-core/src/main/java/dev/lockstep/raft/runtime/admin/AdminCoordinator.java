@@ -13,6 +13,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.admin.PendingChanges.Pending;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
@@ -22,7 +23,6 @@ import dev.lockstep.raft.runtime.peer.PeerRequestFormat;
 import dev.lockstep.raft.runtime.peer.PendingRequests;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyFields;
-import dev.lockstep.raft.spi.EventLoop;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -50,9 +51,9 @@ public final class AdminCoordinator {
     private final ReplicaId self;
     private final AdminOwner replica;
     private final GroupView view;
-    private final RemovalCheck removal;
+    public final RemovalCheck removal;
     private @Nullable Requests requests;
-    private @Nullable List<Waiter<NodeId>> awaitingLeader;
+    private final List<Waiter<NodeId>> awaitingLeader = new ArrayList<>();
     private Role role = Role.FOLLOWER;
     private @Nullable ReplicaId leader;
     private boolean hasHadLeader;
@@ -81,22 +82,19 @@ public final class AdminCoordinator {
         return requests;
     }
 
-    public RemovalCheck removal() {
-        return removal;
+    private PendingChanges changes() {
+        return requests().changes;
     }
 
     private List<Waiter<NodeId>> takeAwaitingLeader() {
-        List<Waiter<NodeId>> taken = awaitingLeader;
-        awaitingLeader = null;
-        return taken == null ? List.of() : taken;
+        List<Waiter<NodeId>> taken = List.copyOf(awaitingLeader);
+        awaitingLeader.clear();
+        return taken;
     }
 
     // ---- requests ----
 
     public void awaitLeader(Waiter<NodeId> waiter) {
-        if (awaitingLeader == null) {
-            awaitingLeader = new ArrayList<>();
-        }
         Waiter.sweep(awaitingLeader, each -> each);
         awaitingLeader.add(waiter);
     }
@@ -104,32 +102,21 @@ public final class AdminCoordinator {
     public void awaitVoter(NodeId node, Waiter<Configuration> waiter) {
         VoterWaiters waiters = requests().awaitingVoter;
         Runnable recheck = () -> waiters.recheck(waiter, view.configuration());
-        waiters.add(
-                node,
-                requests().changes.completedIndex(),
-                new VoterCheck(loop, replica, view, removal.status(), this::hasLostLeader, recheck),
-                view.configuration(),
-                waiter);
-    }
-
-    private boolean hasLostLeader() {
-        return hasHadLeader && leader == null;
+        BooleanSupplier hasLostLeader = () -> hasHadLeader && leader == null;
+        VoterCheck check =
+                new VoterCheck(loop, replica, view, removal.status, hasLostLeader, recheck);
+        waiters.add(node, changes().completedIndex(), check, view.configuration(), waiter);
     }
 
     /** Starts a leadership transfer, and completes the waiter by {@code untilNanos}. */
-    public void transfer(
-            @Nullable NodeId target, boolean leads, long untilNanos, Waiter<NodeId> waiter) {
-        long id = requests().transfers.add(waiter, leads);
+    public void transfer(@Nullable NodeId target, long untilNanos, Waiter<NodeId> waiter) {
+        long id = requests().transfers.add(waiter, replica.core().role() == Role.LEADER);
         replica.step(new Event.Transfer(id, target));
         // A leader that steps down learns the outcome only when a successor is elected, which may
         // never happen.
-        long expiryNanos =
-                loop.clock().nanoTime()
-                        + replica.options()
-                                .electionTimeout()
-                                .multipliedBy(TRANSFER_TIMEOUTS)
-                                .toNanos();
-        at(
+        long timeoutNanos = replica.options().electionTimeout().toNanos();
+        long expiryNanos = loop.clock().nanoTime() + TRANSFER_TIMEOUTS * timeoutNanos;
+        loop.at(
                 Math.min(expiryNanos, untilNanos),
                 () -> requests().transfers.unknown(id, "no successor was seen in time"));
     }
@@ -137,25 +124,24 @@ public final class AdminCoordinator {
     /**
      * Starts a membership change for a local caller.
      *
-     * @param id unique among this replica's changes and proposals
      * @param untilNanos the deadline for completing the waiter
      * @param stopped the fault that halted the replica, or null if it is running
      */
     public void change(
-            long id,
             MembershipChange change,
             long untilNanos,
             Waiter<Configuration> waiter,
             @Nullable Fault stopped) {
+        long id = replica.nextId();
         // An attempt that is in flight at the deadline has an unknown outcome, so retries end
         // earlier.
         long marginNanos =
                 Math.min(
                         replica.options().electionTimeout().toNanos(),
                         replica.options().proposalTimeout().toNanos() / REPLY_MARGIN_DIVISOR);
-        requests().changes.add(id, change, waiter, untilNanos - marginNanos);
+        changes().add(id, change, waiter, untilNanos - marginNanos);
         if (stopped != null) {
-            requests().changes.refused(id, "this replica has stopped: " + stopped);
+            changes().refused(id, "this replica has stopped: " + stopped);
             return;
         }
         PendingRequests pending = replica.pending();
@@ -164,12 +150,12 @@ public final class AdminCoordinator {
         pending.expect(probe, (from, term) -> onLeadership(from, term, request));
         pending.expect(request, (from, reply) -> onOutcome(from, Objects.requireNonNull(reply)));
         request(id);
-        at(
+        loop.at(
                 untilNanos,
                 () -> {
                     pending.forget(probe.id());
                     pending.forget(id);
-                    requests().changes.abandon(id, deadlinePassed());
+                    changes().abandon(id, deadlinePassed());
                 });
     }
 
@@ -184,10 +170,9 @@ public final class AdminCoordinator {
      * that only one replica is responsible for it when the leader changes.
      *
      * @param ticket the requester and its request ID
-     * @param id unique among this replica's changes and proposals
      */
-    public void changeFor(
-            Ticket ticket, ReplyCompletion requester, long id, MembershipChange change) {
+    public void changeFor(Ticket ticket, ReplyCompletion requester, MembershipChange change) {
+        long id = replica.nextId();
         if (requests().requested.isKnown(ticket, requester)) {
             return;
         }
@@ -195,21 +180,12 @@ public final class AdminCoordinator {
             requester.notLeader();
             return;
         }
-        requests()
-                .changes
-                .add(
-                        id,
-                        change,
-                        requests().requested.add(ticket, id, requester),
-                        loop.clock().nanoTime());
+        Waiter<Configuration> waiter = requests().requested.add(ticket, id, requester);
+        changes().add(id, change, waiter, loop.clock().nanoTime());
         submit(id, new HashSet<>(List.of(Objects.requireNonNull(ticket.origin()))));
-        loop.after(
-                replica.options()
-                        .proposalTimeout()
-                        .multipliedBy(REPLY_MARGIN_DIVISOR - 1)
-                        .dividedBy(REPLY_MARGIN_DIVISOR)
-                        .toNanos(),
-                () -> requests().changes.abandon(id, "the deadline passed"));
+        long timeoutNanos = replica.options().proposalTimeout().toNanos();
+        long limitNanos = timeoutNanos - timeoutNanos / REPLY_MARGIN_DIVISOR;
+        loop.after(limitNanos, () -> changes().abandon(id, "the deadline passed"));
     }
 
     /**
@@ -217,8 +193,7 @@ public final class AdminCoordinator {
      * the leader. A stalled node does not respond to a probe, so it is never sent the change.
      */
     private void request(long id) {
-        MembershipChange change = requests().changes.unsent(id);
-        if (change == null) {
+        if (changes().unsent(id) == null) {
             return;
         }
         if (role == Role.LEADER) {
@@ -237,23 +212,23 @@ public final class AdminCoordinator {
      * @param running the replicas that have been heard from since the change was requested
      */
     private void submit(long id, Set<ReplicaId> running) {
-        MembershipChange change = requests().changes.unsent(id);
-        if (change == null) {
+        Pending pending = changes().unsent(id);
+        if (pending == null) {
             return;
         }
         List<NodeId> silent = new ArrayList<>();
-        for (MembershipChange.Step step : change.steps()) {
+        for (MembershipChange.Step step : pending.request.change().steps()) {
             ReplicaId newcomer = newcomer(step);
             if (newcomer != null && !running.contains(newcomer)) {
                 silent.add(step.node());
             }
         }
         if (silent.isEmpty()) {
-            requests().changes.submittedLocally(id);
-            replica.step(new Event.ChangeMembership(id, change));
+            pending.local = true;
+            replica.step(new Event.ChangeMembership(id, pending.request.change()));
             return;
         }
-        requests().changes.postponed(id, "the new replica on " + silent + " has not responded");
+        changes().postponed(id, "the new replica on " + silent + " has not responded");
         Consumer<ReplicaId> onResponse =
                 responder -> {
                     if (running.add(responder)) {
@@ -261,7 +236,7 @@ public final class AdminCoordinator {
                     }
                 };
         silent.forEach(node -> replica.identify(node, loop.clock().nanoTime(), onResponse));
-        unlessSuperseded(id, replica.options().heartbeatInterval(), () -> submit(id, running));
+        unlessSuperseded(id, replica.options().heartbeatInterval(), same -> submit(id, running));
     }
 
     /** Returns the replica that the step would add if the local core took it now, or null. */
@@ -300,8 +275,8 @@ public final class AdminCoordinator {
         unlessSuperseded(
                 id,
                 replica.options().heartbeatInterval(),
-                () -> {
-                    if (requests().changes.mayRetry(id, loop.clock().nanoTime())) {
+                pending -> {
+                    if (pending.mayRetry(loop.clock().nanoTime())) {
                         request(id);
                     }
                 });
@@ -312,52 +287,48 @@ public final class AdminCoordinator {
         unlessSuperseded(
                 request.id(),
                 replica.options().electionTimeout(),
-                () -> {
-                    if (replica.sendSoon(to, request.toMessage())) {
-                        requests().changes.resent(request.id());
-                    }
+                pending -> {
+                    pending.retried |= replica.sendSoon(to, request.toMessage());
                     resendLater(to, request);
                 });
     }
 
     /** Runs the action after the delay, unless the change has ended or has a later attempt. */
-    private void unlessSuperseded(long id, Duration delay, Runnable action) {
-        int attempt = requests().changes.startAttempt(id);
+    private void unlessSuperseded(long id, Duration delay, Consumer<Pending> action) {
+        Pending started = changes().get(id);
+        int attempt = started == null ? 0 : ++started.attempts;
         loop.after(
                 delay.toNanos(),
                 () -> {
-                    if (requests().changes.isLatest(id, attempt)) {
-                        action.run();
+                    Pending pending = changes().get(id);
+                    if (pending != null && pending.attempts == attempt) {
+                        action.accept(pending);
                     }
                 });
     }
 
     private void onLeadership(ReplicaId from, @Nullable Long term, PeerRequest.Change request) {
-        boolean isUnsent = requests().changes.unsent(request.id()) != null;
-        if (isUnsent && term != null && replica.sendSoon(from, request.toMessage())) {
-            requests().changes.sent(request.id(), from, term);
+        Pending pending = changes().unsent(request.id());
+        if (pending != null && term != null && replica.sendSoon(from, request.toMessage())) {
+            pending.sent(from, term);
             resendLater(from, request);
         }
     }
 
     private void onOutcome(ReplicaId from, ProposalReply reply) {
-        PendingChanges changes = requests().changes;
         boolean leads = reply.outcome() != ProposalReply.Outcome.NOT_LEADER;
-        if (!changes.acceptReply(reply.id(), from, leads ? reply.term() : 0)) {
+        if (!changes().acceptReply(reply.id(), from, leads ? reply.term() : 0)) {
             return;
         }
         if (leads) {
-            changes.responded(reply);
+            changes().responded(reply);
         } else {
             String text = ReplyFields.explanation(reply);
-            changes.postponed(
-                    reply.id(), text.isEmpty() ? from.node() + " is not the leader" : text);
+            changes()
+                    .postponed(
+                            reply.id(), text.isEmpty() ? from.node() + " is not the leader" : text);
             requestLater(reply.id());
         }
-    }
-
-    private void at(long deadlineNanos, Runnable end) {
-        EventLoop.Cancellation unused = loop.at(deadlineNanos, end);
     }
 
     // ---- outcomes ----
@@ -380,28 +351,23 @@ public final class AdminCoordinator {
                 requests().transfers.succeeded(node);
             }
             // At once: a member's pending join must not outlive, and then undo, its later removal.
-            requests()
-                    .changes
+            changes()
                     .retryable(loop.clock().nanoTime())
-                    .forEach(id -> unlessSuperseded(id, Duration.ZERO, () -> request(id)));
+                    .forEach(id -> unlessSuperseded(id, Duration.ZERO, same -> request(id)));
         }
         takeAwaitingLeader().forEach(waiter -> waiter.succeed(node));
     }
 
     /** A leader that hands over still replies, but news of its successor can arrive first. */
     private void awaitLastReplies(ReplicaId former) {
-        List<Long> ids = requests().changes.heldBy(former);
+        List<Long> ids = changes().heldBy(former);
         if (!ids.isEmpty()) {
             loop.after(
                     replica.options().electionTimeout().toNanos(),
                     () -> {
                         if (!former.equals(leader)) {
-                            requests()
-                                    .changes
-                                    .leadershipLost(
-                                            ids,
-                                            former,
-                                            former + " was no longer the known leader");
+                            String cause = former + " was no longer the known leader";
+                            changes().leadershipLost(ids, former, cause);
                         }
                     });
         }
@@ -418,18 +384,13 @@ public final class AdminCoordinator {
         if (effect.wasAsked()) {
             requests().transfers.unknown(effect.id(), effect.reason());
         } else {
-            requests()
-                    .transfers
-                    .aborted(
-                            effect.id(),
-                            NoLeaderCause.append(effect.reason(), view.noLeaderCause()));
+            String reason = NoLeaderCause.append(effect.reason(), view.noLeaderCause());
+            requests().transfers.aborted(effect.id(), reason);
         }
     }
 
     public void changeDone(Effect.ChangeDone effect) {
-        requests()
-                .changes
-                .done(effect.id(), new Configuration(effect.index(), effect.membership(), true));
+        changes().done(effect.id(), new Configuration(effect.index(), effect.membership(), true));
     }
 
     /**
@@ -439,11 +400,11 @@ public final class AdminCoordinator {
      */
     public void changeRefused(Effect.ChangeRefused effect) {
         if (!effect.retryable()) {
-            requests().changes.refused(effect.id(), effect.reason());
+            changes().refused(effect.id(), effect.reason());
         } else if (requests().requested.returnToRequester(effect.id(), effect.reason())) {
-            requests().changes.forget(effect.id());
+            changes().forget(effect.id());
         } else {
-            requests().changes.postponed(effect.id(), effect.reason());
+            changes().postponed(effect.id(), effect.reason());
             requestLater(effect.id());
         }
     }
@@ -452,12 +413,7 @@ public final class AdminCoordinator {
         List<Long> ids = requests == null ? List.of() : requests.changes.heldBy(null);
         if (!ids.isEmpty()) {
             // Deferred, because later effects of this turn may show that a change never started.
-            loop.after(
-                    0,
-                    () ->
-                            requests()
-                                    .changes
-                                    .leadershipLost(ids, null, self + " lost its leadership"));
+            loop.after(0, () -> changes().leadershipLost(ids, null, self + " lost its leadership"));
         }
     }
 
@@ -469,7 +425,7 @@ public final class AdminCoordinator {
     public void failAll(NotDone why) {
         removal.stop();
         requests().transfers.failAll(why);
-        requests().changes.abandonAll(self + " stopped");
+        changes().abandonAll(self + " stopped");
         takeAwaitingLeader().forEach(waiter -> waiter.fail(why));
         requests().awaitingVoter.failAll(why);
     }

@@ -2,14 +2,15 @@ package dev.lockstep.raft.runtime.admin;
 
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.MembershipFormat;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.peer.PeerRequest;
 import dev.lockstep.raft.runtime.request.ReplyFields;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -23,8 +24,8 @@ final class PendingChanges {
     private final Map<Long, Pending> waiting = new TreeMap<>();
     private long completedIndex;
 
-    private static final class Pending {
-        final MembershipChange change;
+    static final class Pending {
+        final PeerRequest.Change request;
         final Waiter<Configuration> waiter;
 
         final long retryUntilNanos;
@@ -50,12 +51,23 @@ final class PendingChanges {
         /** The reason why the last attempt did not start. */
         String refusal = "no leader could be reached among this host's peers";
 
+        /** The number of the latest attempt, which supersedes the earlier ones. */
         int attempts;
 
-        Pending(MembershipChange change, Waiter<Configuration> waiter, long retryUntilNanos) {
-            this.change = change;
+        Pending(PeerRequest.Change request, Waiter<Configuration> waiter, long retryUntilNanos) {
+            this.request = request;
             this.waiter = waiter;
             this.retryUntilNanos = retryUntilNanos;
+        }
+
+        void sent(ReplicaId leader, long term) {
+            awaited = leader;
+            sentInTerm = term;
+            retried = false;
+        }
+
+        boolean mayRetry(long nowNanos) {
+            return nowNanos - retryUntilNanos < 0;
         }
 
         boolean mayHaveStarted() {
@@ -68,59 +80,23 @@ final class PendingChanges {
     }
 
     void add(long id, MembershipChange change, Waiter<Configuration> waiter, long retryUntilNanos) {
-        waiting.put(id, new Pending(change, waiter, retryUntilNanos));
+        waiting.put(id, new Pending(new PeerRequest.Change(id, change), waiter, retryUntilNanos));
+    }
+
+    @Nullable Pending get(long id) {
+        return waiting.get(id);
     }
 
     /** Returns the requested change, or null if it has completed or is with a leader. */
-    @Nullable MembershipChange unsent(long id) {
+    @Nullable Pending unsent(long id) {
         Pending pending = waiting.get(id);
-        return pending == null || pending.isInFlight() ? null : pending.change;
-    }
-
-    /** Records that the change was submitted to the local core. */
-    void submittedLocally(long id) {
-        Pending pending = waiting.get(id);
-        if (pending != null) {
-            pending.local = true;
-        }
-    }
-
-    /** Records that the change was sent to the leader of the given term. */
-    void sent(long id, ReplicaId to, long term) {
-        Pending pending = waiting.get(id);
-        if (pending != null) {
-            pending.awaited = to;
-            pending.sentInTerm = term;
-            pending.retried = false;
-        }
-    }
-
-    void resent(long id) {
-        Pending pending = waiting.get(id);
-        if (pending != null) {
-            pending.retried = true;
-        }
-    }
-
-    /** Returns the number of a new attempt, which supersedes the earlier ones. */
-    int startAttempt(long id) {
-        Pending pending = waiting.get(id);
-        return pending == null ? 0 : ++pending.attempts;
-    }
-
-    boolean isLatest(long id, int attempt) {
-        Pending pending = waiting.get(id);
-        return pending != null && pending.attempts == attempt;
-    }
-
-    boolean mayRetry(long id, long nowNanos) {
-        Pending pending = waiting.get(id);
-        return pending != null && nowNanos - pending.retryUntilNanos < 0;
+        return pending == null || pending.isInFlight() ? null : pending;
     }
 
     List<Long> retryable(long nowNanos) {
-        return waiting.keySet().stream()
-                .filter(id -> unsent(id) != null && mayRetry(id, nowNanos))
+        return waiting.values().stream()
+                .filter(each -> !each.isInFlight() && each.mayRetry(nowNanos))
+                .map(each -> each.request.id())
                 .toList();
     }
 
@@ -160,11 +136,10 @@ final class PendingChanges {
     /** Completes the change with the outcome that a leader reported. */
     void responded(ProposalReply reply) {
         switch (reply.outcome()) {
-            case DONE ->
-                    done(
-                            reply.id(),
-                            new Configuration(
-                                    reply.index(), MembershipFormat.decode(reply.result()), true));
+            case DONE -> {
+                Membership members = MembershipFormat.decode(reply.result());
+                done(reply.id(), new Configuration(reply.index(), members, true));
+            }
             case UNKNOWN -> fail(reply.id(), new OutcomeUnknown(ReplyFields.explanation(reply)));
             default -> notDone(reply.id(), ReplyFields.explanation(reply));
         }
@@ -188,10 +163,7 @@ final class PendingChanges {
 
     /** Fails a change that was refused permanently. */
     void refused(long id, String reason) {
-        Pending pending = waiting.get(id);
-        if (pending != null) {
-            pending.local = false;
-        }
+        postponed(id, reason);
         notDone(id, "the membership was not changed: " + reason);
     }
 
@@ -199,11 +171,8 @@ final class PendingChanges {
     private void notDone(long id, String cause) {
         Pending pending = waiting.get(id);
         if (pending != null && pending.mayHaveStarted()) {
-            fail(
-                    id,
-                    new OutcomeUnknown(
-                            "an earlier attempt may have taken effect; on the last attempt "
-                                    + cause));
+            String doubt = "an earlier attempt may have taken effect; on the last attempt ";
+            fail(id, new OutcomeUnknown(doubt + cause));
         } else {
             fail(id, new NotDone(NotDone.Reason.REFUSED, cause));
         }
@@ -231,14 +200,10 @@ final class PendingChanges {
 
     /** Returns the changes that await an outcome from a leader, or from the local core if null. */
     List<Long> heldBy(@Nullable ReplicaId leader) {
-        List<Long> ids = new ArrayList<>();
-        waiting.forEach(
-                (id, pending) -> {
-                    if (leader == null ? pending.local : leader.equals(pending.awaited)) {
-                        ids.add(id);
-                    }
-                });
-        return ids;
+        return waiting.values().stream()
+                .filter(each -> leader == null ? each.local : leader.equals(each.awaited))
+                .map(each -> each.request.id())
+                .toList();
     }
 
     /** Fails those of the changes that are still {@link #heldBy} a former leader, as unknown. */
@@ -247,8 +212,7 @@ final class PendingChanges {
     }
 
     void abandonAll(String cause) {
-        List<Long> ids = new ArrayList<>(waiting.keySet());
-        ids.forEach(id -> abandon(id, cause));
+        List.copyOf(waiting.keySet()).forEach(id -> abandon(id, cause));
     }
 
     private void fail(long id, RaftException cause) {

@@ -3,7 +3,6 @@ package dev.lockstep.raft.runtime.admin;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -39,11 +38,8 @@ final class PendingTransfers {
     void unknown(long id, String reason) {
         Waiter<NodeId> waiter = waiting.remove(id);
         if (waiter != null) {
-            waiter.fail(
-                    new OutcomeUnknown(
-                            "the leadership transfer was not confirmed, but may still"
-                                    + " complete: "
-                                    + reason));
+            String text = "the leadership transfer was not confirmed, but may still complete: ";
+            waiter.fail(new OutcomeUnknown(text + reason));
         }
     }
 
@@ -51,7 +47,10 @@ final class PendingTransfers {
      * Completes the started transfers. A follower can learn of a leader just before its refusal.
      */
     void succeeded(NodeId leader) {
-        takeStarted().forEach(waiter -> waiter.succeed(leader));
+        Map<Long, Waiter<NodeId>> started = waiting.headMap(lastStartedId, true);
+        List<Waiter<NodeId>> all = List.copyOf(started.values());
+        started.clear();
+        all.forEach(waiter -> waiter.succeed(leader));
     }
 
     /**
@@ -61,12 +60,5 @@ final class PendingTransfers {
         for (long id : List.copyOf(waiting.keySet())) {
             unknown(id, cause.getMessage());
         }
-    }
-
-    private List<Waiter<NodeId>> takeStarted() {
-        Map<Long, Waiter<NodeId>> started = waiting.headMap(lastStartedId, true);
-        List<Waiter<NodeId>> all = new ArrayList<>(started.values());
-        started.clear();
-        return all;
     }
 }

@@ -41,7 +41,7 @@ public final class RemovalCheck {
     private final CoreScheduler loop;
     private final AdminOwner replica;
     private final GroupView view;
-    private final RemovalStatus status;
+    final RemovalStatus status;
 
     /** A former member may have compacted every configuration that names it. */
     private final boolean openedWithEntries;
@@ -89,10 +89,6 @@ public final class RemovalCheck {
             }
             update();
         }
-    }
-
-    RemovalStatus status() {
-        return status;
     }
 
     /** Stops for good. A replica that closes reports the loss of its leader only afterwards. */
@@ -186,9 +182,8 @@ public final class RemovalCheck {
         long commit = view.commitIndex();
         long term = replica.core().termAt(commit);
         if (current != null && history != null && commit >= readIndex && term > 0) {
-            reply.done(
-                    commit,
-                    new RemovalNotice(history, new LogPosition(term, commit), current).encode());
+            LogPosition last = new LogPosition(term, commit);
+            reply.done(commit, new RemovalNotice(history, last, current).encode());
         }
     }
 

@@ -32,15 +32,6 @@ final class VoterWaiters {
         }
     }
 
-    /** Adds a waiter for any incarnation of the node. */
-    void add(
-            NodeId node,
-            long fromIndex,
-            @Nullable Configuration now,
-            Waiter<Configuration> waiter) {
-        add(node, fromIndex, voter -> true, now, waiter);
-    }
-
     /**
      * Adds a waiter.
      *

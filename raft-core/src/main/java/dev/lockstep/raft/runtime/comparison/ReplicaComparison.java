@@ -200,19 +200,12 @@ public final class ReplicaComparison {
         if (status.standing() == Standing.DIFFERS) {
             context.log().error(LOG, "{}: this replica {}", context.group(), status.notReady());
         } else if (status.standing() == Standing.UNCOMPARED) {
-            context.log()
-                    .warn(
-                            LOG,
-                            "{}: this replica is ready although its state could not be compared: {}",
-                            context.group(),
-                            status.cause());
+            String text = "{}: this replica is ready although its state could not be compared: {}";
+            context.log().warn(LOG, text, context.group(), status.cause());
         } else if (before != Standing.PENDING) {
-            context.log()
-                    .info(
-                            LOG,
-                            "{}: the state of this replica is accepted: {}",
-                            context.group(),
-                            status.cause() == null ? "no full voter differs" : status.cause());
+            String text = "{}: the state of this replica is accepted: {}";
+            String cause = status.cause() == null ? "no full voter differs" : status.cause();
+            context.log().info(LOG, text, context.group(), cause);
         }
     }
 
@@ -272,9 +265,7 @@ public final class ReplicaComparison {
         Configuration members = context.view().configuration();
         return members == null
                 || members.membership().replicas().stream()
-                        .anyMatch(
-                                each ->
-                                        !each.isWitness()
-                                                && releases.lacksUrgentWhole(each.node()));
+                        .filter(each -> !each.isWitness())
+                        .anyMatch(each -> releases.lacksUrgentWhole(each.node()));
     }
 }

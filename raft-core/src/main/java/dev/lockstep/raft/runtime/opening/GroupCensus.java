@@ -37,7 +37,7 @@ public final class GroupCensus {
     private final List<NodeId> peers;
     private final Collection<GroupHandle> open;
     private final AtomicLong requests = new AtomicLong();
-    private final PendingRequests pending;
+    public final PendingRequests pending;
 
     private record Reply(NodeId from, @Nullable List<String> names) {}
 
@@ -52,10 +52,6 @@ public final class GroupCensus {
         this.self = new ReplicaId(store.identity().node(), store.identity().incarnation());
         this.peers = peers;
         this.open = open;
-    }
-
-    public PendingRequests pending() {
-        return pending;
     }
 
     /** Lists the stored groups for a peer. Called on the first core loop. */

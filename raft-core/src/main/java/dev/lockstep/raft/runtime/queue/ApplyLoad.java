@@ -165,8 +165,4 @@ public final class ApplyLoad {
     public long lastCommitNanos() {
         return commitNanos;
     }
-
-    CostEstimate cost() {
-        return cost;
-    }
 }

@@ -17,7 +17,6 @@ import dev.lockstep.raft.runtime.peer.PeerRequest;
 import dev.lockstep.raft.runtime.time.LogClockSync;
 import dev.lockstep.raft.runtime.turn.CoreDriver;
 import dev.lockstep.raft.runtime.turn.GroupContext;
-import dev.lockstep.raft.runtime.turn.PeerConnections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -79,7 +78,7 @@ public final class Housekeeping {
             driver.updateSlowdown(now); // timers return to normal as soon as the peers do
         }
         GroupView view = context.view();
-        view.noLeaderCause(NoLeaderCause.of(core, view, peers().states()));
+        view.noLeaderCause(NoLeaderCause.of(core, view, context.coreLoop().peers().states()));
         driver.tickDue(driver.announced().leads() && !isEstablished);
     }
 
@@ -135,9 +134,5 @@ public final class Housekeeping {
                 && context.coreLoop().delays().startProbe(node, now, timeoutNanos)) {
             sender.sendSoon(Outbox.anyOn(node), new PeerRequest.LogTime(now).toMessage());
         }
-    }
-
-    private PeerConnections peers() {
-        return context.coreLoop().peers();
     }
 }

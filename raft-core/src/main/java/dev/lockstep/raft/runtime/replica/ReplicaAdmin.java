@@ -11,7 +11,6 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.PeerProgress;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
-import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.admin.AdminCoordinator;
 import dev.lockstep.raft.runtime.admin.AdminOwner;
 import dev.lockstep.raft.runtime.admin.Waiter;
@@ -19,7 +18,6 @@ import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
 import dev.lockstep.raft.runtime.peer.PeerRequest;
 import dev.lockstep.raft.runtime.peer.PendingRequests;
 import dev.lockstep.raft.runtime.request.RefusalCauses;
-import dev.lockstep.raft.runtime.turn.AnnouncedRole;
 import dev.lockstep.raft.runtime.turn.CoreDriver;
 import dev.lockstep.raft.runtime.turn.GroupContext;
 import dev.lockstep.raft.runtime.turn.ReplicaSender;
@@ -33,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaAdmin implements AdminOwner {
     private final CoreDriver driver;
-    private final AnnouncedRole announced;
     private final ReplicaSender sender;
     private final RaftCore core;
     private final GroupContext context;
@@ -50,7 +47,6 @@ public final class ReplicaAdmin implements AdminOwner {
         this.pending = new PendingRequests(context.coreLoop().timer);
         this.reporter = reporter;
         this.driver = driver;
-        this.announced = driver.announced();
         this.sender = sender;
         this.core = driver.core();
         this.context = context;
@@ -105,26 +101,26 @@ public final class ReplicaAdmin implements AdminOwner {
     }
 
     public void transfer(@Nullable NodeId target, long untilNanos, Waiter<NodeId> waiter) {
-        Fault fault = announced.fault();
+        Fault fault = driver.announced().fault();
         if (fault == null) {
-            coordinator.transfer(target, core.role() == Role.LEADER, untilNanos, waiter);
+            coordinator.transfer(target, untilNanos, waiter);
         } else {
             waiter.fail(RefusalCauses.halted(fault));
         }
     }
 
     public void change(MembershipChange change, long untilNanos, Waiter<Configuration> waiter) {
-        coordinator.change(context.nextId(), change, untilNanos, waiter, announced.fault());
+        coordinator.change(change, untilNanos, waiter, driver.announced().fault());
     }
 
     /** Obtains the leader's count of the other members that have persisted the index. */
     public void copies(long index, long untilNanos, Waiter<Integer> waiter) {
-        if (announced.leads()) {
+        if (driver.announced().leads()) {
             waiter.succeed(countCopies(index));
             return;
         }
         PeerRequest.CopyCount request = new PeerRequest.CopyCount(context.nextId(), index);
-        ReplicaId leader = announced.leader();
+        ReplicaId leader = driver.announced().leader();
         if (leader == null || !sender.sendSoon(leader, request.toMessage())) {
             String cause = NoLeaderCause.of(core, context.view(), connections());
             waiter.fail(NoLeaderCause.explain(noCount(), cause));

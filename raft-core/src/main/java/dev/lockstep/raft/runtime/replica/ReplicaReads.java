@@ -194,12 +194,10 @@ public final class ReplicaReads {
 
     /** Queues the reads whose index has been submitted to the state machine. */
     void run(long submittedIndex) {
-        if (hasReads) {
-            reads().run(
-                            submittedIndex,
-                            core.ownStanding() != Standing.CLEARED
-                                    ? ready -> runUncompared(ready, submittedIndex)
-                                    : applier::query);
+        if (hasReads && core.ownStanding() == Standing.CLEARED) {
+            reads().run(submittedIndex, applier::query);
+        } else if (hasReads) {
+            reads().run(submittedIndex, ready -> runUncompared(ready, submittedIndex));
         }
     }
 

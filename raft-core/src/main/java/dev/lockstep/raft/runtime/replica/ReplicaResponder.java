@@ -51,14 +51,13 @@ record ReplicaResponder(
 
     @Override
     public void handle(ReplicaId from, PeerRequest.Change request) {
-        Ticket ticket = new Ticket(from, request.id());
         ReplyCompletion reply = replies.to(from, request.id());
-        admin.coordinator.changeFor(ticket, reply, context.nextId(), request.change());
+        admin.coordinator.changeFor(new Ticket(from, request.id()), reply, request.change());
     }
 
     @Override
     public void handle(ReplicaId from, PeerRequest.Removal request) {
-        admin.coordinator.removal().onQuestion(from, replies.to(from, request.id()));
+        admin.coordinator.removal.onQuestion(from, replies.to(from, request.id()));
     }
 
     @Override

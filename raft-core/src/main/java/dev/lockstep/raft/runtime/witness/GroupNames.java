@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.witness;
 
+import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
@@ -16,22 +17,12 @@ import java.util.Map;
  * Asks for and tells the names of open groups, which frames carry only as keys. A leader also tells
  * the role of the node that asks. Confined to the first core loop.
  */
-public final class GroupNames {
+public record GroupNames(CoreLoop loop, HostIdentity identity, Map<Long, GroupHandle> open) {
     /** In place of a key, asks for one reply per open group. */
     static final long ALL = 0;
 
-    private final CoreLoop loop;
-    private final ReplicaId self;
-    private final Map<Long, GroupHandle> open;
-
-    public GroupNames(CoreLoop loop, HostIdentity identity, Map<Long, GroupHandle> open) {
-        this.loop = loop;
-        this.self = new ReplicaId(identity.node(), identity.incarnation());
-        this.open = open;
-    }
-
     public void ask(NodeId node, long key) {
-        loop.send(node, self, key, PeerRequestFormat.GROUP_NAME.toMessage());
+        send(node, key, PeerRequestFormat.GROUP_NAME.toMessage());
     }
 
     void respond(NodeId to, long key) {
@@ -53,7 +44,11 @@ public final class GroupNames {
                 role = roleOf(to, known.membership());
             }
         }
-        loop.send(to, self, key, PeerRequestFormat.encodeGroupName(name, role));
+        send(to, key, PeerRequestFormat.encodeGroupName(name, role));
+    }
+
+    private void send(NodeId to, long key, Message message) {
+        loop.send(to, new ReplicaId(identity.node(), identity.incarnation()), key, message);
     }
 
     private static NodeRole roleOf(NodeId node, Membership members) {

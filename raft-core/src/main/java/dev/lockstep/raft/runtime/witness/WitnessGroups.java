@@ -11,6 +11,7 @@ import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.opening.HostGroups;
 import dev.lockstep.raft.runtime.opening.NewGroups;
 import dev.lockstep.raft.runtime.turn.CoreLoop;
+import dev.lockstep.raft.runtime.turn.GroupTurn;
 import dev.lockstep.raft.spi.Envelope;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -134,9 +135,8 @@ public final class WitnessGroups {
                 && !from.isWitness()
                 && state.founding() == null
                 && founders.contains(from.node())) {
-            group.context()
-                    .turn()
-                    .post(() -> NewGroups.step(group, new Event.ClusterVoters(founders)));
+            GroupTurn turn = group.context().turn();
+            turn.post(() -> NewGroups.step(group, new Event.ClusterVoters(founders)));
         }
         return false;
     }

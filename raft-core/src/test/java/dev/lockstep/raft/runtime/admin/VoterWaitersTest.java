@@ -21,7 +21,7 @@ class VoterWaitersTest {
 
     private CompletableFuture<Configuration> await(long fromIndex, Configuration now) {
         Waiter<Configuration> waiter = new Waiter<>(Runnable::run);
-        waiters.add(SECOND.node(), fromIndex, now, waiter);
+        waiters.add(SECOND.node(), fromIndex, voter -> true, now, waiter);
         return waiter.future();
     }
 
