@@ -53,7 +53,7 @@ public final class AdminCoordinator {
     private final GroupView view;
     public final RemovalCheck removal;
     private @Nullable Requests requests;
-    private final List<Waiter<NodeId>> awaitingLeader = new ArrayList<>();
+    private List<Waiter<NodeId>> awaitingLeader = List.of();
     private Role role = Role.FOLLOWER;
     private @Nullable ReplicaId leader;
     private boolean hasHadLeader;
@@ -87,14 +87,15 @@ public final class AdminCoordinator {
     }
 
     private List<Waiter<NodeId>> takeAwaitingLeader() {
-        List<Waiter<NodeId>> taken = List.copyOf(awaitingLeader);
-        awaitingLeader.clear();
+        List<Waiter<NodeId>> taken = awaitingLeader;
+        awaitingLeader = List.of();
         return taken;
     }
 
     // ---- requests ----
 
     public void awaitLeader(Waiter<NodeId> waiter) {
+        awaitingLeader = awaitingLeader.isEmpty() ? new ArrayList<>() : awaitingLeader;
         Waiter.sweep(awaitingLeader, each -> each);
         awaitingLeader.add(waiter);
     }
@@ -135,10 +136,8 @@ public final class AdminCoordinator {
         long id = replica.nextId();
         // An attempt that is in flight at the deadline has an unknown outcome, so retries end
         // earlier.
-        long marginNanos =
-                Math.min(
-                        replica.options().electionTimeout().toNanos(),
-                        replica.options().proposalTimeout().toNanos() / REPLY_MARGIN_DIVISOR);
+        long replyNanos = replica.options().proposalTimeout().toNanos() / REPLY_MARGIN_DIVISOR;
+        long marginNanos = Math.min(replica.options().electionTimeout().toNanos(), replyNanos);
         changes().add(id, change, waiter, untilNanos - marginNanos);
         if (stopped != null) {
             changes().refused(id, "this replica has stopped: " + stopped);

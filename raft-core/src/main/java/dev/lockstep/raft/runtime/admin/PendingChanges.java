@@ -189,13 +189,10 @@ final class PendingChanges {
     }
 
     private void unknown(long id, String cause) {
-        fail(
-                id,
-                new OutcomeUnknown(
-                        cause
-                                + " before the membership change was committed; it may still be"
-                                + " completed or rolled back. Check the membership on the next "
-                                + "leader"));
+        String advice =
+                " before the membership change was committed; it may still be completed or rolled"
+                        + " back. Check the membership on the next leader";
+        fail(id, new OutcomeUnknown(cause + advice));
     }
 
     /** Returns the changes that await an outcome from a leader, or from the local core if null. */

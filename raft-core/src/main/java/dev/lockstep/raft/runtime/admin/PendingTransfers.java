@@ -25,9 +25,8 @@ final class PendingTransfers {
     void aborted(long id, String reason) {
         Waiter<NodeId> waiter = waiting.remove(id);
         if (waiter != null) {
-            waiter.fail(
-                    new NotDone(
-                            NotDone.Reason.REFUSED, "leadership was not transferred: " + reason));
+            String text = "leadership was not transferred: " + reason;
+            waiter.fail(new NotDone(NotDone.Reason.REFUSED, text));
         }
     }
 
@@ -57,8 +56,6 @@ final class PendingTransfers {
      * Fails all transfers as unknown when the replica stops, since a target may still take over.
      */
     void failAll(NotDone cause) {
-        for (long id : List.copyOf(waiting.keySet())) {
-            unknown(id, cause.getMessage());
-        }
+        List.copyOf(waiting.keySet()).forEach(id -> unknown(id, cause.getMessage()));
     }
 }

@@ -123,15 +123,14 @@ public final class RemovalCheck {
     private void askAfter(int timeouts) {
         int asked = round;
         long waitNanos = timeouts * replica.options().electionTimeout().toNanos();
-        timer =
-                loop.at(
-                        loop.clock().nanoTime() + waitNanos,
-                        () -> {
-                            if (asked == round) { // an expired timer cannot be cancelled
-                                ask(asked);
-                                askAfter(Math.min(2 * timeouts, LONGEST_WAIT));
-                            }
-                        });
+        Runnable task =
+                () -> {
+                    if (asked == round) { // an expired timer cannot be cancelled
+                        ask(asked);
+                        askAfter(Math.min(2 * timeouts, LONGEST_WAIT));
+                    }
+                };
+        timer = loop.at(loop.clock().nanoTime() + waitNanos, task);
     }
 
     /** Asks every host, because the group may have left all the members that this replica knows. */

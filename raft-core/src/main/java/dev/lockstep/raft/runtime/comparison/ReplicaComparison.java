@@ -38,6 +38,10 @@ import org.slf4j.Logger;
 public final class ReplicaComparison {
     private static final Logger LOG = Loggers.of(OpeningComparison.class);
 
+    private static final ComparisonStatus NO_HASH =
+            ComparisonStatus.skipped(
+                    "the state machine has no stateHash or stateHasher, or its store keeps no row hash");
+
     private final CoreDriver driver;
     private final RaftCore core;
     private final GroupContext context;
@@ -46,7 +50,7 @@ public final class ReplicaComparison {
     private final MemberReleases releases;
 
     /** The barriers that report readiness. */
-    private final List<PendingRead<?>> barriers = new ArrayList<>();
+    private List<PendingRead<?>> barriers = List.of();
 
     /** Null before the replica has caught up, and if it needs no comparison. */
     private @Nullable OpeningComparison opening;
@@ -73,6 +77,7 @@ public final class ReplicaComparison {
         if (opening == null || core.ownStanding().compareTo(Standing.UNCOMPARED) >= 0) {
             return reads;
         }
+        barriers = new ArrayList<>(barriers);
         barriers.removeIf(PendingRead::endIfAbandoned);
         reads.stream().filter(PendingRead::reportsReadiness).forEach(barriers::add);
         return reads.stream().filter(read -> !read.reportsReadiness()).toList();
@@ -99,10 +104,7 @@ public final class ReplicaComparison {
     private void onOffer(OpeningComparison made, Applier.HashOffer offer) {
         if (offer == Applier.HashOffer.NONE) {
             if (core.ownStanding() != Standing.DIFFERS) { // dropping the hash repairs nothing
-                made.settle(
-                        ComparisonStatus.skipped(
-                                "the state machine has no stateHash or stateHasher, or its store"
-                                        + " keeps no row hash"));
+                made.settle(NO_HASH);
             }
         } else if (offer == Applier.HashOffer.THROWS) {
             made.notCompared(OpeningComparison.THROWS);
@@ -191,8 +193,8 @@ public final class ReplicaComparison {
         }
         log(status, before);
         if (!differs && !barriers.isEmpty()) {
-            applier.query(List.copyOf(barriers));
-            barriers.clear();
+            applier.query(barriers);
+            barriers = List.of();
         }
     }
 
@@ -212,7 +214,7 @@ public final class ReplicaComparison {
     /** Fails the barriers, because the replica has halted or is closing. */
     public void fail(NotDone why) {
         barriers.forEach(barrier -> barrier.fail(why));
-        barriers.clear();
+        barriers = List.of();
     }
 
     private EventLoop.Cancellation after(long nanos, Runnable task) {

@@ -45,7 +45,7 @@ public sealed interface PeerRequest<R> {
      */
     record Decoding(long id, List<Payload> commands) implements PeerRequest<List<String>> {}
 
-    /** Asks a member for its next timer. Silence holds the timer only if its version is lower. */
+    /** Asks a member for its next timer. After a timeout, only a lower version holds it back. */
     record NextTimer(long id) implements PeerRequest<Scheduled> {}
 
     /**

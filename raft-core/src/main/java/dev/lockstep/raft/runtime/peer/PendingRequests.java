@@ -88,9 +88,13 @@ public final class PendingRequests {
                 : run(id, from, reply) || id < 0;
     }
 
-    /** Delivers a read index. Returns false if it is for a client's read. */
-    public boolean deliverReadIndex(ReplicaId self, long id, long index) {
-        return run(new Read(id), self, index) || id < 0;
+    /** Returns whether a read's ID is from {@link #expectReadIndex}, and not a client's. */
+    public static boolean isOwnRead(long id) {
+        return id < 0;
+    }
+
+    public void deliverReadIndex(ReplicaId self, long id, long index) {
+        run(new Read(id), self, index);
     }
 
     private boolean run(Object key, ReplicaId from, Object reply) {

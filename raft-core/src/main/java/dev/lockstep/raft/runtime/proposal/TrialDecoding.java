@@ -43,7 +43,7 @@ public final class TrialDecoding {
 
     private final HoldBack holdBack;
     private final MessageSender network;
-    private final PendingRequests pending;
+    private final Supplier<PendingRequests> pending;
     private final LongSupplier ids;
     private final Predicate<NodeId> connected;
     private final Supplier<RaftOptions> options;
@@ -96,7 +96,7 @@ public final class TrialDecoding {
     public TrialDecoding(
             HoldBack holdBack,
             MessageSender network,
-            PendingRequests pending,
+            Supplier<PendingRequests> pending,
             LongSupplier ids,
             Predicate<NodeId> connected,
             Supplier<RaftOptions> options) {
@@ -173,7 +173,7 @@ public final class TrialDecoding {
         }
         sentNanos = nowNanos;
         PeerRequest.Decoding request = new PeerRequest.Decoding(batch.id, batch.commands);
-        pending.expect(request, (from, failures) -> onResponse(batch, from, failures));
+        pending.get().expect(request, (from, failures) -> onResponse(batch, from, failures));
         for (Release release : batch.awaited) {
             for (ReplicaId member : release.members()) {
                 unansweredSinceNanos.putIfAbsent(member, nowNanos);
@@ -202,7 +202,7 @@ public final class TrialDecoding {
     /** Drops the batches, because no proposal waits for them. */
     void clear() {
         if (inFlight != null) {
-            pending.forget(inFlight.id);
+            pending.get().forget(inFlight.id);
         }
         inFlight = null;
         decided = null;

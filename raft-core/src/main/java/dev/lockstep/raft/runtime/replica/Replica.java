@@ -225,7 +225,7 @@ public final class Replica implements GroupTurn.Owner {
                         appended,
                         proposalMemory,
                         sender,
-                        admin.pending(),
+                        admin::pending,
                         replies);
         limitSessions(host.sessionMemory().newShare());
         loader = new EntryLoader(driver, memory, context, store, host.readLoop());

@@ -32,9 +32,11 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicaAdmin implements AdminOwner {
     private final CoreDriver driver;
     private final ReplicaSender sender;
-    private final RaftCore core;
     private final GroupContext context;
-    private final PendingRequests pending;
+
+    /** Null until the first request, to keep idle groups small. */
+    @Nullable PendingRequests pending;
+
     final AdminCoordinator coordinator;
     final PeerListCheck peerList;
     private final Consumer<Configuration> reporter;
@@ -44,15 +46,13 @@ public final class ReplicaAdmin implements AdminOwner {
             GroupContext context,
             ReplicaSender sender,
             Consumer<Configuration> reporter) {
-        this.pending = new PendingRequests(context.coreLoop().timer);
         this.reporter = reporter;
         this.driver = driver;
         this.sender = sender;
-        this.core = driver.core();
         this.context = context;
         this.coordinator =
                 new AdminCoordinator(context.coreLoop(), this, context.view(), context.removal());
-        this.peerList = new PeerListCheck(core, context);
+        this.peerList = new PeerListCheck(driver.core(), context);
     }
 
     @Override
@@ -77,11 +77,12 @@ public final class ReplicaAdmin implements AdminOwner {
 
     @Override
     public RaftCore core() {
-        return core;
+        return driver.core();
     }
 
     @Override
     public PendingRequests pending() {
+        pending = pending == null ? new PendingRequests(context.coreLoop().timer) : pending;
         return pending;
     }
 
@@ -122,18 +123,18 @@ public final class ReplicaAdmin implements AdminOwner {
         PeerRequest.CopyCount request = new PeerRequest.CopyCount(context.nextId(), index);
         ReplicaId leader = driver.announced().leader();
         if (leader == null || !sender.sendSoon(leader, request.toMessage())) {
-            String cause = NoLeaderCause.of(core, context.view(), connections());
+            String cause = NoLeaderCause.of(core(), context.view(), connections());
             waiter.fail(NoLeaderCause.explain(noCount(), cause));
             return;
         }
-        pending.expect(request, (from, count) -> endCount(request, count, waiter), waiter::fail);
+        pending().expect(request, (from, count) -> endCount(request, count, waiter), waiter::fail);
         long expiryNanos = context.clock().nanoTime() + options().electionTimeout().toNanos();
         Runnable expire = () -> endCount(request, null, waiter);
         context.coreLoop().at(Math.min(expiryNanos, untilNanos), expire);
     }
 
     private void endCount(PeerRequest<?> request, @Nullable Integer count, Waiter<Integer> waiter) {
-        if (pending.forget(request.id())) {
+        if (pending().forget(request.id())) {
             if (count == null) {
                 waiter.fail(noCount());
             } else {
@@ -153,11 +154,11 @@ public final class ReplicaAdmin implements AdminOwner {
      * commands, and removed members, which may disappear at any time.
      */
     int countCopies(long index) {
-        core.suspendDeferral(); // the caller may be waiting for every follower
+        core().suspendDeferral(); // the caller may be waiting for every follower
         context.turn().schedule();
         Configuration members = context.view().configuration();
         int copies = 0;
-        for (PeerProgress peer : core.peers(context.clock().nanoTime())) {
+        for (PeerProgress peer : core().peers(context.clock().nanoTime())) {
             boolean isMember = members != null && members.membership().contains(peer.replica());
             copies += isMember && !peer.replica().isWitness() && peer.match() >= index ? 1 : 0;
         }

@@ -12,6 +12,7 @@ import dev.lockstep.raft.runtime.duty.LeaderDuties;
 import dev.lockstep.raft.runtime.log.FaultRecorder;
 import dev.lockstep.raft.runtime.monitor.ReplicaMeter;
 import dev.lockstep.raft.runtime.monitor.StatusPublisher;
+import dev.lockstep.raft.runtime.peer.PendingRequests;
 import dev.lockstep.raft.runtime.snapshot.ReplicaSnapshots;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.runtime.turn.CoreDriver;
@@ -113,7 +114,9 @@ final class ReplicaEffects implements Effect.Runner {
 
     @Override
     public void readReady(Effect.ReadReady effect) {
-        if (!admin.pending().deliverReadIndex(core.self(), effect.id(), effect.index())) {
+        if (PendingRequests.isOwnRead(effect.id())) {
+            admin.pending().deliverReadIndex(core.self(), effect.id(), effect.index());
+        } else {
             reads.ready(effect);
         }
     }

@@ -15,6 +15,7 @@ import dev.lockstep.raft.message.LogTimeReply;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.SnapshotChunk;
+import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.ReplicaMeter;
@@ -155,20 +156,16 @@ final class ReplicaMessages {
             long now = loop.clock().nanoTime();
             long timeoutNanos = driver.options().electionTimeout().toNanos();
             loop.delays().responded(from.node(), reply.sentNanos(), now, timeoutNanos);
-            if (!admin.pending().deliver(from, reply.sentNanos(), reply)) {
+            if (admin.pending == null || !admin.pending.deliver(from, reply.sentNanos(), reply)) {
                 logTime.onReply(from, reply);
             }
 
         } else if (message instanceof EntryCopy copy && !loader.isCopy(copy.entry())) {
-            context.log()
-                    .warn(
-                            LOG,
-                            "{} sent {} a copy of entry {} of group {} that does not "
-                                    + "match the local log; ignoring it",
-                            from,
-                            core.self(),
-                            copy.entry().position(),
-                            context.group());
+            String text =
+                    "{} sent {} a copy of entry {} of group {} that does not match the local log;"
+                            + " ignoring it";
+            LogPosition entry = copy.entry().position();
+            context.log().warn(LOG, text, from, core.self(), entry, context.group());
         } else {
             deliver(from, message);
         }

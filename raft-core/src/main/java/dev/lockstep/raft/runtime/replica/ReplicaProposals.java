@@ -34,6 +34,7 @@ import dev.lockstep.raft.runtime.turn.CoreDriver;
 import dev.lockstep.raft.runtime.turn.GroupContext;
 import dev.lockstep.raft.runtime.turn.ReplySender;
 import dev.lockstep.raft.spi.LazyResults;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,7 +84,7 @@ public final class ReplicaProposals {
             AppendedProposals appended,
             ProposalMemory memory,
             MessageSender network,
-            PendingRequests pending,
+            Supplier<PendingRequests> pending,
             ReplySender replies) {
         this.driver = driver;
         this.core = driver.core();

@@ -19,6 +19,7 @@ class OpeningComparisonTest {
     private static final long NONE = -1;
 
     private ComparisonStatus status = ComparisonStatus.PENDING;
+    private int results;
     private long now;
     private long pause = NONE;
     private final OpeningComparison comparison =
@@ -27,12 +28,18 @@ class OpeningComparisonTest {
                     10,
                     status,
                     new PollSchedule(() -> OPTIONS, 1, () -> now, this::schedule),
-                    (result, index) -> status = result);
+                    this::publish);
 
     private EventLoop.Cancellation schedule(long nanos) {
         assertThat(pause).as("an earlier timer").isEqualTo(NONE);
         pause = nanos;
         return () -> pause = NONE;
+    }
+
+    private void publish(ComparisonStatus result, long openedIndex) {
+        assertThat(openedIndex).isEqualTo(10);
+        status = result;
+        results++;
     }
 
     @BeforeEach
@@ -147,6 +154,18 @@ class OpeningComparisonTest {
         pollFor(1, true, false);
         assertThat(status.cause()).contains("has not reported");
         assertThat(comparison.phase()).isEqualTo(OpeningComparison.Phase.ANSWERED);
+    }
+
+    @Test
+    void differenceIsReportedOnceAndRestartsTheWait() {
+        assertThat(comparison.nextRequest().retry()).isFalse();
+        pollFor(61, true, false);
+        results = 0;
+        respond(Standing.DIFFERS);
+        respond(Standing.DIFFERS);
+        assertThat(results).isOne();
+        respond(Standing.PENDING);
+        assertThat(pause).isEqualTo(OPTIONS.heartbeatInterval().toNanos() / 4);
     }
 
     @Test

@@ -84,10 +84,10 @@ class PendingRequestsTest {
         long first = pending.expectReadIndex(1, LIMIT, received::add);
         long second = pending.expectReadIndex(2, LIMIT, received::add);
         timers.get(0).run();
-        assertThat(pending.deliverReadIndex(ONE, first, 7L)).isTrue();
-        assertThat(pending.deliverReadIndex(ONE, second, 8L)).isTrue();
-        expect(COUNT); // the IDs of reads overlap those of requests
-        assertThat(pending.deliverReadIndex(ONE, COUNT.id(), 9L)).as("a client's read").isFalse();
+        pending.deliverReadIndex(ONE, first, 7L);
+        pending.deliverReadIndex(ONE, second, 8L);
+        assertThat(PendingRequests.isOwnRead(first)).isTrue();
+        assertThat(PendingRequests.isOwnRead(0)).isFalse();
         assertThat(received).containsExactly(8L);
     }
 
