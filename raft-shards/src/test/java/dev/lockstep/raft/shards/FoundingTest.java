@@ -8,7 +8,9 @@ import dev.lockstep.raft.shards.ShardStatus.Reason;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,6 +50,32 @@ class FoundingTest {
         hosts.all().forEach(hosts::crash);
 
         assertThat(hosts.found(3).held("n3")).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 4, 5, 6})
+    void hostsWithLongerPeerListsMayStartDuringTheFounding(int seed) {
+        SimulatedHosts hosts = new SimulatedHosts(seed, 1);
+        Random random = new Random(seed);
+        List<Integer> order = new ArrayList<>(List.of(1, 2, 3, 4, 5));
+        Collections.shuffle(order, random);
+        for (int node : order) {
+            hosts.start("n" + node, nodes(1, Math.max(node, 3)));
+            hosts.pass(random.nextInt(seed % 2 == 0 ? 10 : 2000));
+        }
+
+        hosts.all().forEach(node -> hosts.join(hosts.shards(node).awaitReady()));
+        assertThat(hosts.settle("n5").hosts()).hasSize(3);
+    }
+
+    @Test
+    void foundersThatListEachOtherButDisagreeHalt() {
+        SimulatedHosts hosts = new SimulatedHosts(1, 1);
+        hosts.start("n1", nodes(1, 3));
+        hosts.start("n2", nodes(1, 4));
+        hosts.pass(3000);
+
+        assertThat(hosts.alarms()).anyMatch(alarm -> alarm.contains("FOUNDING_MISMATCH"));
     }
 
     @Test

@@ -280,12 +280,18 @@ public final class BootstrapRole extends RoleState {
             if (!theirs.initialNodes().isEmpty()) {
                 newcomers.remove(from.node()); // one of the two has yet to learn of a change
             }
-        } else if (isInitialVoter() && theirs.initialNodes().contains(from.node())) {
+        } else if (isInitialVoter()
+                && theirs.initialNodes().contains(from.node())
+                && !tolerates(from, theirs.initialNodes())) {
             mismatch(from, "it is configured with the initial voters " + theirs.initialNodes());
             return;
         }
         silent.remove(from.node());
         tryCreateRecord();
+    }
+
+    private boolean tolerates(ReplicaId from, List<NodeId> theirs) {
+        return state.bootstrap.toleratesList(state.env.self().node(), from.node(), theirs);
     }
 
     /** Also true if this replica may not bootstrap: it still searches for the existing group. */
@@ -361,7 +367,10 @@ public final class BootstrapRole extends RoleState {
             followAsNonMember(theirs);
         } else if (listed != null) {
             state.notifier.warn(listed); // not fatal: bootstrap may be complete elsewhere
-        } else if (isInitialVoter() && !isRestored(theirs) && !state.bootstrap.followsCluster()) {
+        } else if (isInitialVoter()
+                && !isRestored(theirs)
+                && !state.bootstrap.followsCluster()
+                && !tolerates(from, RestoreRole.nodes(theirs))) {
             mismatch(
                     from,
                     "its bootstrap record does not include this node: "

@@ -61,7 +61,17 @@ public final class BootstrapState {
 
     /** Returns whether the initial voters can change, so that hosts may briefly disagree. */
     public boolean followsCluster() {
-        return source != FounderSource.CONFIGURED;
+        return source != FounderSource.CONFIGURED && source != FounderSource.MANAGED;
+    }
+
+    /**
+     * Returns whether another list of initial voters may just mean that one of the two hosts is
+     * joining early. The lists share a node, which holds one record, so at most one bootstraps.
+     */
+    public boolean toleratesList(NodeId self, NodeId sender, List<NodeId> theirs) {
+        return source == FounderSource.MANAGED
+                && !(initialNodes.contains(sender) && theirs.contains(self))
+                && theirs.stream().anyMatch(initialNodes::contains);
     }
 
     /**

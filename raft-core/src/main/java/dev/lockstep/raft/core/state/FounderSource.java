@@ -5,6 +5,9 @@ public enum FounderSource {
     /** The configured list, which never changes. */
     CONFIGURED,
 
+    /** A manager's list, which never changes. A host that joins later may have a longer one. */
+    MANAGED,
+
     /** The voters of the host's other groups, and the configured list until they are known. */
     CLUSTER_OR_CONFIGURED,
 

@@ -346,7 +346,7 @@ public final class HostGroups {
                 new Request(
                         group,
                         voters,
-                        source,
+                        managed ? FounderSource.MANAGED : source,
                         nodes,
                         machine,
                         handle,
