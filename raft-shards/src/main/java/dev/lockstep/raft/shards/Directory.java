@@ -32,6 +32,7 @@ final class Directory {
     private volatile String creationWaits = "";
     private boolean proposing;
     private boolean reopening;
+    private boolean discarding;
 
     /** Whether this host is a founder whose replica only joins until all peers are connected. */
     private boolean defersBootstrap;
@@ -112,7 +113,12 @@ final class Directory {
         GroupStatus status = group().status();
         Configuration committed = Mover.stable(status);
         DirectoryState state = state();
-        if (status.role() == Role.HALTED) {
+        if (discarding) {
+            return;
+        }
+        if (LocalShard.isEmptyLeftover(group()) && host.peers().size() > 1) {
+            discard();
+        } else if (status.role() == Role.HALTED) {
             rejoin(status, hosts);
         } else if (defersBootstrap && group().history().isEmpty()) {
             if (absentPeers(hosts).isEmpty() && hosts.anyWithData() == null) {
@@ -140,6 +146,23 @@ final class Directory {
             defersBootstrap = false;
             reopen(LocalShards.contacts(host));
         }
+    }
+
+    /** Replaces a replica that waited to join a directory which has since been recovered. */
+    private void discard() {
+        discarding = true;
+        defersBootstrap = false;
+        group().close();
+        loop.then(
+                group().stopped()
+                        .thenComposeAsync(
+                                none -> host.remove(settings.names().directory()), loop::execute),
+                () -> {
+                    discarding = false;
+                    replica = open(LocalShards.contacts(host));
+                },
+                none -> LOG.info("{} was empty here, and joins its new history", group().id()),
+                cause -> LOG.warn("{} stays halted until this host restarts", group().id(), cause));
     }
 
     private void reopen(List<NodeId> initialVoters) {

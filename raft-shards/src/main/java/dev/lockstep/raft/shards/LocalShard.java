@@ -1,6 +1,7 @@
 package dev.lockstep.raft.shards;
 
 import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
@@ -31,12 +32,22 @@ final class LocalShard {
     private final StateMachine machine;
     private boolean machineClosed;
 
-    /** Whether it is being closed and deleted. Confined to the loop. */
-    boolean leaving;
+    /** Whether it is being closed and deleted. Only the loop sets it. */
+    volatile boolean leaving;
 
-    LocalShard(int number, Origin origin, RaftGroup group, StateMachine machine, ControlLoop loop) {
+    /** Whether its store existed before it was opened, and so may hold more than its log. */
+    final boolean foundStore;
+
+    LocalShard(
+            int number,
+            Origin origin,
+            boolean foundStore,
+            RaftGroup group,
+            StateMachine machine,
+            ControlLoop loop) {
         this.number = number;
         this.origin = origin;
+        this.foundStore = foundStore;
         this.group = group;
         this.machine = machine;
         mover = new Mover(group, loop);
@@ -60,6 +71,56 @@ final class LocalShard {
         }
         return (origin == Origin.RECEIVER || status.role() != Role.FOUNDING)
                 && !known.membership().isVoter(self);
+    }
+
+    /**
+     * Returns whether this replica has no vote and cannot catch up: it knows no leader, has been
+     * sent nothing, or is of another history. A learner that a restore or a replacement has made
+     * stands for a voter, and is never spare.
+     */
+    boolean isSpare() {
+        GroupStatus status = group.status();
+        Fault fault = status.fault();
+        if (leaving || metAnotherHistory(status)) {
+            return true;
+        }
+        // A node that returns to a shard finds its former incarnation in the bootstrap record.
+        if (fault != null && fault.code() != Fault.Code.AMNESIA) {
+            return false;
+        }
+        ReplicaId self = group.localReplica().orElse(null);
+        Configuration known = status.configuration();
+        if (self == null || known == null) {
+            return origin == Origin.RECEIVER || (self != null && group.history().isEmpty());
+        }
+        return awaitsVote()
+                && !known.membership().joining().contains(self)
+                && (status.lastIndex() == 0
+                        ? !known.membership().contains(self)
+                        : status.leader() == null);
+    }
+
+    private static boolean metAnotherHistory(GroupStatus status) {
+        Fault fault = status.fault();
+        return status.role() == Role.HALTED
+                && fault != null
+                && fault.code() == Fault.Code.FOUNDING_MISMATCH;
+    }
+
+    /**
+     * Returns whether a replica has halted on meeting another history before it received any entry
+     * or snapshot. One that failed to load has no configuration, and may hold anything.
+     */
+    static boolean isEmptyLeftover(RaftGroup group) {
+        GroupStatus status = group.status();
+        Configuration known = status.configuration();
+        return metAnotherHistory(status)
+                && status.lastIndex() == 0
+                && status.snapshot() == 0
+                && known != null
+                && group.localReplica()
+                        .filter(self -> !known.membership().contains(self))
+                        .isPresent();
     }
 
     boolean isFailing() {

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.stream.Stream;
@@ -32,6 +33,7 @@ final class LocalShards {
     private final ControlLoop loop;
     private final NodeId self;
     private final Map<Integer, LocalShard> open = new ConcurrentSkipListMap<>();
+    private final Map<String, LocalShard> byName = new ConcurrentHashMap<>();
 
     /** The shards that have a log here, but are not open. */
     private final Set<Integer> stored = new TreeSet<>();
@@ -69,6 +71,10 @@ final class LocalShards {
 
     @Nullable LocalShard get(int shard) {
         return open.get(shard);
+    }
+
+    @Nullable LocalShard named(String group) {
+        return byName.get(group);
     }
 
     List<String> failures() {
@@ -133,6 +139,8 @@ final class LocalShards {
                 local.closeMachine();
                 forget(local, true);
             }
+        } else if (LocalShard.isEmptyLeftover(local.group)) {
+            attempt(local.number, "deleted", () -> discard(local));
         } else if (state == null || !state.wanted(local.number).contains(self)) {
             boolean halted = local.group.status().role() == Role.HALTED;
             if (local.group.isRemoved() || (report != null && local.isOmittedBy(report))) {
@@ -191,11 +199,14 @@ final class LocalShards {
         if (stores.isMarked(name)) {
             stores.delete(name);
         }
+        boolean foundStore = stores.exists(name);
         StateMachine machine = stores.create(name);
         try {
             RaftGroup group = loop.managed().open(name, initialVoters, machine);
             LocalShard.Origin actual = stored.remove(shard) ? LocalShard.Origin.STORED : origin;
-            open.put(shard, new LocalShard(shard, actual, group, machine, loop));
+            LocalShard local = new LocalShard(shard, actual, foundStore, group, machine, loop);
+            open.put(shard, local);
+            byName.put(name, local);
             orphans.remove(shard);
         } catch (RuntimeException e) {
             LocalShard.close(machine);
@@ -203,10 +214,23 @@ final class LocalShards {
         }
     }
 
-    /** The host refuses to delete a replica that became a member again while it was closing. */
+    /** Deletes an empty log, so that the next replica can join the shard's new history. */
+    private void discard(LocalShard local) throws IOException {
+        if (local.foundStore) {
+            deleteLog(local, false);
+        } else {
+            delete(local, false);
+        }
+    }
+
     private void delete(LocalShard local, boolean halted) throws IOException {
+        stores.mark(local.name());
+        deleteLog(local, halted);
+    }
+
+    /** The host refuses to delete a replica that became a member again while it was closing. */
+    private void deleteLog(LocalShard local, boolean halted) {
         String name = local.name();
-        stores.mark(name);
         local.leaving = true;
         local.group.close();
         CompletableFuture<Void> removed =
@@ -237,8 +261,9 @@ final class LocalShards {
 
     private void forget(LocalShard local, boolean hasLog) {
         open.remove(local.number);
+        byName.remove(local.name());
         (hasLog ? stored : orphans).add(local.number);
-        if (!hasLog) {
+        if (!hasLog && stores.isMarked(local.name())) {
             attempt(local.number, "deleted", () -> deleteFiles(local.number));
         }
     }

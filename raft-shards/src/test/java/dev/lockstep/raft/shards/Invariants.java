@@ -38,6 +38,9 @@ final class Invariants {
     int replicas = 3;
     boolean failsRemovals;
 
+    /** Whether the test itself deletes voters. */
+    boolean ignoresDeletions;
+
     /** Whether a second directory may be founded, which is harmless while it stays empty. */
     boolean ignoresDirectory;
 
@@ -127,10 +130,12 @@ final class Invariants {
     private void deleting(LogStore store, GroupId group) {
         steps++;
         for (StoredReplica stored : store.replicas()) {
-            if (stored.group().equals(group)) {
+            if (stored.group().equals(group) && !ignoresDeletions) {
                 deleted.add(stored.replica());
                 Configuration now = committed.get(group);
-                if (now == null || now.membership().isVoter(stored.replica())) {
+                if (now == null
+                        ? stored.entries() > 0
+                        : now.membership().isVoter(stored.replica())) {
                     breach.accept(stored + " was deleted, but is needed: " + now);
                 }
             }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.shards;
 
+import dev.lockstep.raft.core.membership.Lineage;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Founding;
@@ -51,7 +52,12 @@ record SimulatedBackup(BackupReader reader) {
         Membership alone = Membership.ofVoters(List.of(store.replica(group).id()));
         Founding founding =
                 voters.size() == 1
-                        ? new Founding(new UUID(random.nextLong(), group.key()), alone, true)
+                        ? new Founding(
+                                new UUID(
+                                        Lineage.next(reader.header().founding(), random.nextLong()),
+                                        group.key()),
+                                alone,
+                                true)
                         : Founding.provisional(reader.header().founding(), voters);
         if (!self.equals(voters.get(0))) {
             write(store, new ReplicaWrite(group, founding, null, 0, List.of()));

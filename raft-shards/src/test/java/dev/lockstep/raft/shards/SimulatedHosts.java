@@ -208,6 +208,18 @@ final class SimulatedHosts {
                 });
     }
 
+    /** Restarts a host as the only voter of a group's next history, like {@code recover-group}. */
+    void recover(String node, SimulatedBackup backup) throws IOException {
+        crash(node);
+        invariants.restored();
+        try (LogStore store =
+                storage(machines.get(node)).open(new ClusterId(cluster), NodeId.of(node))) {
+            store.remove(backup.reader().header().group());
+            backup.restore(store, List.of(node), time.random().fork("recovery " + processes));
+        }
+        start(node);
+    }
+
     List<String> all() {
         return List.copyOf(machines.keySet());
     }

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * lack of them, so its history counts as having some.
  *
  * <p>A history yields to one that was {@linkplain Lineage recovered} from it, unless only the
- * earlier one has a leader: then its quorum was not lost, and hosts are counted.
+ * earlier one has a leader: then its quorum was not lost, and hosts are counted. A full replica
+ * without a vote, a leader or commands yields even to a successor without commands.
  *
  * <p>Otherwise a replica continues only if its side has more hosts than the other. The other side
  * consists of the hosts that reported another history, and their members if they have a leader. A
@@ -94,10 +95,23 @@ final class HistoryConflict {
     }
 
     /** Versions that do not report their members either are only counted. */
-    boolean mayHaveCommands() {
+    boolean mayHaveCommands(Founding held) {
         return reports.values().stream()
+                .filter(each -> !isLeftBehind(each, held))
                 .anyMatch(
                         each -> each.state().serving() != null && each.commands() != Commands.NONE);
+    }
+
+    /**
+     * Returns whether a replica only waited to join the history that this one was recovered from.
+     */
+    private static boolean isLeftBehind(Report report, Founding held) {
+        return waitsToJoin(report.from(), report.commands(), hasLeader(report))
+                && Lineage.succeeds(held.uuid(), report.founding().uuid());
+    }
+
+    private static boolean waitsToJoin(ReplicaId replica, Commands commands, boolean hasLeader) {
+        return commands == Commands.POSSIBLE && !replica.isWitness() && !hasLeader;
     }
 
     private boolean countsAsHavingCommands(Founding history) {
@@ -113,9 +127,9 @@ final class HistoryConflict {
     }
 
     /** Returns the report of a recovered history that this one yields to, or null. */
-    private @Nullable Report successor(Founding held, boolean hasLeader) {
+    private @Nullable Report successor(Founding held, Commands own, boolean hasLeader) {
         for (Report report : reports.values()) {
-            if (report.commands() == Commands.SOME
+            if ((report.commands() == Commands.SOME || waitsToJoin(self, own, hasLeader))
                     && Lineage.succeeds(report.founding().uuid(), held.uuid())
                     && (hasLeader(report) || !hasLeader)) {
                 return report;
@@ -135,10 +149,10 @@ final class HistoryConflict {
     }
 
     boolean mustHalt(Founding held, Membership membership, Commands own, boolean hasLeader) {
-        if (successor(held, hasLeader) != null) {
+        if (successor(held, own, hasLeader) != null) {
             return true;
         }
-        if (own == Commands.NONE && mayHaveCommands()) {
+        if (own == Commands.NONE && mayHaveCommands(held)) {
             return true;
         }
         TreeSet<NodeId> ours = new TreeSet<>();
@@ -146,7 +160,8 @@ final class HistoryConflict {
         TreeSet<NodeId> theirs = new TreeSet<>();
         TreeSet<NodeId> claimed = new TreeSet<>();
         for (Report report : reports.values()) {
-            if (own != Commands.NONE && !countsAsHavingCommands(report.founding())) {
+            if (isLeftBehind(report, held)
+                    || (own != Commands.NONE && !countsAsHavingCommands(report.founding()))) {
                 continue;
             }
             if (own != Commands.NONE
@@ -202,7 +217,7 @@ final class HistoryConflict {
     }
 
     Fault fault(Founding held, Commands own, boolean hasLeader) {
-        Report successor = successor(held, hasLeader);
+        Report successor = successor(held, own, hasLeader);
         if (successor != null) {
             return new Fault(
                     Fault.Code.FOUNDING_MISMATCH,
@@ -222,7 +237,7 @@ final class HistoryConflict {
                 reports.values().stream()
                         .map(report -> report.from() + " has " + describe(report.founding()))
                         .toList();
-        if (own == Commands.NONE && mayHaveCommands()) {
+        if (own == Commands.NONE && mayHaveCommands(held)) {
             return emptyFault(self, String.join("; ", others));
         }
         return new Fault(

@@ -261,7 +261,7 @@ public final class HistoryGuard {
             transitions.halt(known.fault(held, own, hasLeader));
             known.replicas().forEach(other -> outbox.sendAfterHalt(other, state(true)));
         }
-        if (own != Commands.SOME && known.mayHaveCommands()) {
+        if (own != Commands.SOME && known.mayHaveCommands(held)) {
             tellMembers(halts);
         }
         return halts;

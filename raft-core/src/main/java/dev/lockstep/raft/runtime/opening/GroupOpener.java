@@ -6,6 +6,7 @@ import dev.lockstep.raft.core.state.FounderSource;
 import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.RecoveredReplica;
@@ -187,12 +188,37 @@ public final class GroupOpener {
             if (fault == null) {
                 return false;
             }
+            if (fault.code() == Fault.Code.FOUNDING_MISMATCH && isUnusedJoiner(request)) {
+                writer.remove(request.group());
+                LOG.info(
+                        "Replaced the empty replica of {}, which had another history",
+                        request.group());
+                return false;
+            }
             notOpened(request.handle(), fault, new StorageException(fault));
         } catch (Throwable e) {
             JvmErrors.rethrow(e);
             notOpened(request.handle(), OpeningFaults.of(e), e);
         }
         return true;
+    }
+
+    /**
+     * Returns whether a managed replica holds only a bootstrap record that omits it, and would not
+     * bootstrap without that. Its manager cannot tell, because a recorded fault prevents loading.
+     */
+    private boolean isUnusedJoiner(Request request) throws IOException {
+        if (request.source() != FounderSource.MANAGED
+                || request.founders().contains(store.identity().node())) {
+            return false;
+        }
+        RecoveredReplica replica = recover(request);
+        Membership members = replica.membership();
+        return replica.lastIndex() == 0
+                && replica.snapshot() == null
+                && replica.damage() == null
+                && members != null
+                && !members.contains(replica.id());
     }
 
     private void haltWith(CompletableFuture<Fault> report, Request request) {
