@@ -28,12 +28,15 @@ import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PeerProgress;
+import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.SnapshotTransfer;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -643,6 +646,18 @@ public final class RaftCore {
     /** Sets the standing with which the replica opens. Called before any event. */
     public void openWith(Standing standing) {
         state.health.standing(standing, 0);
+        state.health.mayHaveHash(true);
+    }
+
+    /** Records that the state machine offers no hash, so that no promotion waits for one. */
+    public void hasNoHash() {
+        state.health.mayHaveHash(false);
+    }
+
+    /** Returns the learners that this replica would not promote now, if it leads. */
+    public Map<NodeId, PromotionWait> promotionWaits() {
+        Leader leader = activeLeader();
+        return leader != null ? leader.promotionWaits() : Collections.emptyMap();
     }
 
     /** Returns what the comparisons after an index say about a replica. Only a leader knows. */

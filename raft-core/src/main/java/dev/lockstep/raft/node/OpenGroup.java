@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SessionCommand;
@@ -61,6 +62,11 @@ final class OpenGroup implements RaftGroup {
     @Override
     public boolean hasBeenReady() {
         return handle.catchUp().hasCaughtUp();
+    }
+
+    @Override
+    public Map<NodeId, PromotionWait> promotionWaits() {
+        return handle.view().promotionWaits();
     }
 
     @Override

@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.spi.Clock;
@@ -185,6 +186,16 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
     }
 
     /**
+     * Returns the learners that the leader would not promote now, each with the reason. The map is
+     * empty unless this replica leads. Does not block.
+     *
+     * @since 0.7
+     */
+    default Map<NodeId, PromotionWait> promotionWaits() {
+        return Map.of();
+    }
+
+    /**
      * Returns the nodes that this replica knows to have been removed from the group. Those that
      * were not initial members are known only until the replica closes. The local node is listed
      * only if this replica, and not an earlier one, was removed. Does not block.
@@ -302,8 +313,9 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      * is reachable and any earlier change has finished.
      *
      * <p>A node added as a voter starts as a learner and is promoted automatically when it has
-     * caught up, possibly long after the future completes. Use {@link #awaitVoter} to wait for the
-     * promotion.
+     * caught up and its state has been compared, possibly long after the future completes. Use
+     * {@link #awaitVoter} to wait for the promotion, and {@link #promotionWaits} to see what delays
+     * it.
      *
      * @param change the steps to apply
      * @return a future that completes with the resulting configuration once it is committed. It

@@ -115,6 +115,7 @@ public final class StateComparison {
         List<HashRound> alike =
                 rounds.values().stream()
                         .filter(each -> each.hasScheme() == round.hasScheme())
+                        .filter(each -> each.index != urgentIndex) // a slow replica waits for it
                         .toList();
         if (alike.size() > KEPT) {
             rounds.remove(alike.get(0).index); // possibly the new one, if the replica lags
@@ -130,11 +131,10 @@ public final class StateComparison {
 
     private boolean latestSchemesDiffer() {
         Map<ReplicaId, Long> latest = new TreeMap<>();
-        for (HashRound round : rounds.values()) {
-            if (round.hasScheme()) {
-                latest.putAll(round.schemes());
-            }
-        }
+        rounds.descendingMap().values().stream()
+                .filter(HashRound::hasScheme)
+                .limit(KEPT)
+                .forEach(round -> round.schemes().forEach(latest::putIfAbsent));
         return latest.values().stream().distinct().count() > 1;
     }
 
@@ -312,6 +312,25 @@ public final class StateComparison {
         return standing;
     }
 
+    /** Returns a learner's standing, without recording that it has asked. */
+    public Standing standingOfLearner(ReplicaId learner, long afterIndex) {
+        Standing standing = evaluate(learner, afterIndex);
+        HashRound urgent = urgentIndex > afterIndex ? rounds.get(urgentIndex) : null;
+        StateHash own = urgent == null ? null : urgent.of(learner);
+        boolean hasNoHash = own != null && !HashRound.hasMachine(own);
+        return standing == Standing.PENDING && hasNoHash ? Standing.UNCOMPARED : standing;
+    }
+
+    /** Returns the index of the latest urgent request, or 0. */
+    public long urgentIndex() {
+        return urgentIndex;
+    }
+
+    /** Returns whether this leader has told a replica to halt. */
+    public boolean hasVerdictOn(ReplicaId replica) {
+        return convicted.contains(replica);
+    }
+
     /** The replica may have restarted, and then asks again if it has to. */
     public void onConnected(ReplicaId replica) {
         answers.remove(replica);
@@ -346,12 +365,29 @@ public final class StateComparison {
             return Standing.DIFFERS;
         }
         if (fullVoters().anyMatch(voter -> isRunning(voter) && round.of(voter) == null)) {
-            return Standing.PENDING;
+            return isConfirmedLearner(replica, own, round) ? Standing.CLEARED : Standing.PENDING;
         }
         if (round.index <= wholeIndex && round.lacksParts()) {
             return Standing.PENDING; // a comparison in parts follows
         }
         return standingWithoutMajority(replica, own, round);
+    }
+
+    /**
+     * Returns whether a learner agrees with a cleared voter, and no report so far differs. The
+     * voter that has yet to report may be the stalled one that the learner is to replace.
+     */
+    private boolean isConfirmedLearner(ReplicaId replica, StateHash own, HashRound round) {
+        return !configurations.membership().isVoter(replica)
+                && !round.differ(any -> true)
+                && fullVoters()
+                        .anyMatch(
+                                voter -> {
+                                    StateHash hash = round.of(voter);
+                                    return hash != null
+                                            && HashRound.areComparable(own, hash)
+                                            && trust(voter, round) == Standing.CLEARED;
+                                });
     }
 
     /** Compares a replica with the other voters, except those that are known to differ. */

@@ -15,7 +15,7 @@ final class CatchUp {
 
     private final Environment env;
     private final LogView log;
-    final Progress learner;
+    private final Progress learner;
     private final long limitNanos;
     private long target;
     private long beginNanos;
@@ -39,6 +39,10 @@ final class CatchUp {
             roundsInTime += inTime ? 1 : 0;
             begin();
         }
+    }
+
+    boolean hasReachedLog() {
+        return roundsInTime > 0;
     }
 
     boolean isDone() {

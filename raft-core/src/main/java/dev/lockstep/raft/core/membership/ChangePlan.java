@@ -3,11 +3,11 @@ package dev.lockstep.raft.core.membership;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +18,7 @@ final class ChangePlan {
     private final Membership current;
     private final Function<NodeId, @Nullable ReplicaId> outsiders;
     private final Function<NodeId, @Nullable ReplicaId> known;
-    private final Predicate<ReplicaId> caughtUp;
+    private final Function<ReplicaId, @Nullable PromotionWait> waits;
     private final List<ReplicaId> voters;
     private final List<ReplicaId> learners;
     private final List<ReplicaId> joining;
@@ -29,17 +29,17 @@ final class ChangePlan {
      *
      * @param outsiders the non-member recently heard from on a node
      * @param known the non-member last heard from on a node, however long ago
-     * @param caughtUp whether a learner is ready to vote
+     * @param waits why a learner is not ready to vote, or null
      */
     ChangePlan(
             Membership current,
             Function<NodeId, @Nullable ReplicaId> outsiders,
             Function<NodeId, @Nullable ReplicaId> known,
-            Predicate<ReplicaId> caughtUp) {
+            Function<ReplicaId, @Nullable PromotionWait> waits) {
         this.current = current;
         this.outsiders = outsiders;
         this.known = known;
-        this.caughtUp = caughtUp;
+        this.waits = waits;
         voters = new ArrayList<>(current.voters());
         learners = new ArrayList<>(current.learners());
         joining = new ArrayList<>(current.joining());
@@ -125,11 +125,17 @@ final class ChangePlan {
         if (member == null || !learners.contains(member)) {
             return node + " is not a learner";
         }
-        if (!caughtUp.test(member)) {
-            return "learner "
-                    + member
-                    + " has not caught up with the log and would delay commits as a voter; add "
-                    + "it as a voter instead, and it is promoted once it has caught up";
+        PromotionWait wait = waits.apply(member);
+        if (wait != null) {
+            String advice =
+                    switch (wait) {
+                        case CATCHING_UP ->
+                                " and would delay commits as a voter; add it as a voter instead, and"
+                                        + " it is promoted once it has caught up";
+                        case COMPARING -> "; try again, or add it as a voter, which waits for that";
+                        case DIFFERS -> "";
+                    };
+            return "learner " + member + " " + wait.description() + advice;
         }
         promote(member);
         return null;

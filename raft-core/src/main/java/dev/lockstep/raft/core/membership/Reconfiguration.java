@@ -1,5 +1,6 @@
 package dev.lockstep.raft.core.membership;
 
+import dev.lockstep.raft.core.divergence.StateComparison;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.log.CommitQueue;
 import dev.lockstep.raft.core.log.Configurations;
@@ -19,10 +20,13 @@ import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.MembershipFormat;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.quorum.Quorum;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +56,17 @@ public final class Reconfiguration {
 
         /** Returns whether the leader's own state has failed a comparison. */
         boolean differs();
+
+        /** Returns whether the group has a state with which a learner's can be compared. */
+        boolean comparesLearners();
+
+        /** Returns whether the log can take a request for a comparison now. */
+        boolean canCompare();
+
+        StateComparison comparison();
+
+        /** Starts a comparison, unless there has been one after the index. */
+        void onCompareUrgently(long afterIndex, boolean mayOmitParts);
     }
 
     private final Environment env;
@@ -65,7 +80,7 @@ public final class Reconfiguration {
     private final RoleTransitions transitions;
     private final Leadership leader;
     private final ProgressTracker followers;
-    private final List<CatchUp> catchUps = new ArrayList<>();
+    public final Learners learners = new Learners();
 
     private boolean requestPending;
     private long requestId;
@@ -116,7 +131,7 @@ public final class Reconfiguration {
                         current.membership(),
                         node -> recentNonMember(node, current.membership()),
                         node -> nonMembers.on(node, current.membership()),
-                        this::hasCaughtUp);
+                        learners::reasonToWait);
         String refusal = begin(id, change, plan);
         if (refusal != null) {
             outbox.add(
@@ -157,7 +172,8 @@ public final class Reconfiguration {
                 && member != null
                 && configurations.membership().learners().contains(member)
                 && env.isReachable(step.node())
-                && !hasCaughtUp(member);
+                && learners.reasonToWait(member) != null
+                && learners.reasonToWait(member) != PromotionWait.DIFFERS;
     }
 
     private @Nullable String begin(long id, MembershipChange change, ChangePlan plan) {
@@ -283,9 +299,12 @@ public final class Reconfiguration {
 
     // ---- automatic steps ----
 
-    /** Promotes joining learners that have caught up. Called once per heartbeat. */
+    /** Promotes joining learners that need not wait. Called once per heartbeat. */
     public void onHeartbeat() {
-        followCatchUps();
+        List<ReplicaId> all = configurations.membership().learners();
+        if (!all.isEmpty() || !learners.isEmpty()) {
+            learners.onHeartbeat(all, followers, each -> new PromotionGate(env, log, leader, each));
+        }
         if (busy() != null) {
             return;
         }
@@ -294,10 +313,11 @@ public final class Reconfiguration {
         if (current.joining().isEmpty()) {
             return;
         }
-        ChangePlan plan = new ChangePlan(current, node -> null, node -> null, this::hasCaughtUp);
+        ChangePlan plan =
+                new ChangePlan(current, node -> null, node -> null, learners::reasonToWait);
         boolean any = false;
         for (ReplicaId joiner : current.joining()) {
-            if (hasCaughtUp(joiner) && plan.mayVote(joiner)) {
+            if (learners.reasonToWait(joiner) == null && plan.mayVote(joiner)) {
                 plan.promote(joiner);
                 any = true;
             }
@@ -307,35 +327,18 @@ public final class Reconfiguration {
         }
     }
 
-    private void followCatchUps() {
-        List<ReplicaId> learners = configurations.membership().learners();
-        if (learners.isEmpty() && catchUps.isEmpty()) {
-            return;
-        }
-        catchUps.removeIf(known -> !learners.contains(known.learner.replica));
-        for (CatchUp known : catchUps) {
-            known.advance();
-        }
-        for (ReplicaId learner : learners) {
-            Progress follower = followers.of(learner);
-            if (follower != null && catchUpOf(learner) == null) {
-                catchUps.add(new CatchUp(env, log, follower));
+    /** Returns the learners that would not be promoted now. */
+    public Map<NodeId, PromotionWait> promotionWaits() {
+        List<ReplicaId> all = configurations.membership().learners();
+        Map<NodeId, PromotionWait> waits = Collections.emptyMap();
+        for (int i = 0; i < all.size(); i++) {
+            PromotionWait reason = learners.reasonToWait(all.get(i));
+            if (reason != null) {
+                waits = waits.isEmpty() ? new TreeMap<>() : waits;
+                waits.put(all.get(i).node(), reason);
             }
         }
-    }
-
-    private @Nullable CatchUp catchUpOf(ReplicaId learner) {
-        for (CatchUp known : catchUps) {
-            if (known.learner.replica.equals(learner)) {
-                return known;
-            }
-        }
-        return null;
-    }
-
-    private boolean hasCaughtUp(ReplicaId learner) {
-        CatchUp known = catchUpOf(learner);
-        return known != null && known.isDone();
+        return waits;
     }
 
     /**

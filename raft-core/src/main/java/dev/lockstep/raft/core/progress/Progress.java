@@ -323,6 +323,10 @@ public final class Progress {
         return stalledMillis;
     }
 
+    public boolean isStalledFor(long nanos) {
+        return stalledMillis >= nanos / 1_000_000;
+    }
+
     public int priority() {
         return priority;
     }

@@ -383,11 +383,17 @@ public final class Follower extends RoleState {
                         priority()));
     }
 
-    /** Neither priority nor balancing may choose a replica whose state may be found to differ. */
+    /**
+     * Neither priority nor balancing may choose a replica whose state may be found to differ. A
+     * learner's priority only tells the leader that its promotion need not wait for a comparison.
+     */
     private int priority() {
-        return state.health.standing() == Standing.PENDING && state.log.commands().hasSeen()
-                ? 0
-                : state.env.options().electionPriority();
+        Standing standing = state.health.standing();
+        boolean isInDoubt = standing == Standing.PENDING && state.log.commands().hasSeen();
+        boolean isUnclearedLearner =
+                standing != Standing.CLEARED
+                        && !state.configurations.membership().isVoter(state.env.self());
+        return isInDoubt || isUnclearedLearner ? 0 : state.env.options().electionPriority();
     }
 
     // ---- quiescence ----

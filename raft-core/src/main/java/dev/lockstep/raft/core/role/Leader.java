@@ -42,10 +42,12 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.StateHash;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -575,7 +577,19 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         return comparison != null && comparison.owesParts();
     }
 
-    private boolean canCompare() {
+    @Override
+    public boolean comparesLearners() {
+        return state.health.mayHaveHash()
+                && state.env.options().compareStateEvery() > 0
+                && state.log.commands().hasSeen();
+    }
+
+    public Map<NodeId, PromotionWait> promotionWaits() {
+        return reconfiguration.promotionWaits();
+    }
+
+    @Override
+    public boolean canCompare() {
         return state.env.options().compareStateEvery() > 0
                 && !state.disk.refusesProposals()
                 && !state.disk.isAtLimit();
@@ -583,17 +597,24 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
 
     /** Returns what the comparisons after an index say about a replica that has just opened. */
     public Standing standing(ReplicaId replica, long afterIndex) {
+        reconfiguration.learners.onAsked(replica);
         Standing standing = comparison().standing(replica, afterIndex);
         return standing == Standing.PENDING && !canCompare() ? Standing.UNCOMPARED : standing;
     }
 
     @Override
     public void onStateHash(StateHash hash) {
-        comparison().report(state.env.self(), report(hash));
+        onReport(state.env.self(), report(hash));
+    }
+
+    private void onReport(ReplicaId from, StateReport report) {
+        comparison().report(from, report);
+        reconfiguration.learners.onReport(from, report.hash().index());
     }
 
     /** Created on first use, to keep idle groups small. */
-    private StateComparison comparison() {
+    @Override
+    public StateComparison comparison() {
         if (comparison == null) {
             comparison =
                     new StateComparison(
@@ -616,7 +637,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         if (message instanceof ForwardProposal) {
             noteClient(from);
         } else if (message instanceof StateReport report) {
-            comparison().report(from, report);
+            onReport(from, report);
         } else if (message instanceof RequestReadIndex request) {
             noteClient(from);
             onRead(new Ticket(from, request.id()), request.byLease());
@@ -672,6 +693,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
             leases.promised(follower, reply);
             follower.health(reply.stalledMillis());
             follower.priority(reply.priority());
+            reconfiguration.learners.onHeartbeatReply(follower.replica);
             readHandler.completeReads();
         } else if (message instanceof SleepReply reply) {
             quiescence.onReply(follower, reply);
@@ -710,6 +732,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
             if (follower.replica.node().equals(peer)) {
                 follower.connected();
                 transferPolicy.onConnected(follower);
+                reconfiguration.learners.onConnected(follower.replica);
                 if (comparison != null) {
                     comparison.onConnected(follower.replica);
                 }

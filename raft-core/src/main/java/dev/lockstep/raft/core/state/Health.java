@@ -35,6 +35,7 @@ public final class Health {
     private boolean draining;
     private Standing standing = Standing.CLEARED;
     private long openedIndex;
+    private boolean mayHaveHash;
 
     public final TransferBackoff transfers;
     public final DiskMonitor disk;
@@ -92,6 +93,15 @@ public final class Health {
 
     public Standing standing() {
         return standing;
+    }
+
+    /** Returns false if this replica's state is known to take no part in comparisons. */
+    public boolean mayHaveHash() {
+        return mayHaveHash;
+    }
+
+    public void mayHaveHash(boolean now) {
+        mayHaveHash = now;
     }
 
     /** Returns the index at which the replica opened, or 0 without an opening comparison. */

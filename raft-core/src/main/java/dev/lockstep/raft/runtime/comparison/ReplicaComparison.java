@@ -86,6 +86,9 @@ public final class ReplicaComparison {
     private void start(long afterIndex) {
         long id = context.nextId();
         if (!driver.options().compareStateOnOpen() || driver.options().compareStateEvery() == 0) {
+            if (applier.hashing() == null) { // the option also withholds a plain stateHash
+                core.hasNoHash();
+            }
             publish(ComparisonStatus.skipped("an option turns the comparison off"), 0);
             return;
         }
@@ -103,6 +106,7 @@ public final class ReplicaComparison {
 
     private void onOffer(OpeningComparison made, Applier.HashOffer offer) {
         if (offer == Applier.HashOffer.NONE) {
+            core.hasNoHash();
             if (core.ownStanding() != Standing.DIFFERS) { // dropping the hash repairs nothing
                 made.settle(NO_HASH);
             }

@@ -7,6 +7,7 @@ import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.PeerProgress;
+import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.admin.Waiter;
@@ -131,6 +132,7 @@ final class Autopilot implements Duty {
                         || (quiescent && (connected || reconnected));
         boolean current =
                 peer.match() >= sampledCommit
+                        && core.promotionWaits().get(member.node()) != PromotionWait.DIFFERS
                         && peer.stalledMillis() < leader.options().electionTimeout().toMillis();
         return new MemberSample(
                 member,

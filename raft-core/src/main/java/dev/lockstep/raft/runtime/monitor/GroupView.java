@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
@@ -16,6 +17,7 @@ import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.StoreReport;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -75,6 +77,7 @@ public final class GroupView {
     private volatile long electionExcusedUntilNanos = Long.MIN_VALUE;
 
     private volatile ComparisonStatus comparison = ComparisonStatus.CLEARED;
+    private volatile Map<NodeId, PromotionWait> promotionWaits = Map.of();
 
     private record FailedSnapshot(long index, String message) {}
 
@@ -253,6 +256,17 @@ public final class GroupView {
 
     public ComparisonStatus comparison() {
         return comparison;
+    }
+
+    /** Returns the learners that this replica would not promote now, if it leads. */
+    public Map<NodeId, PromotionWait> promotionWaits() {
+        return roleView().role() == Role.LEADER
+                ? Collections.unmodifiableMap(promotionWaits)
+                : Map.of();
+    }
+
+    public void promotionWaits(Map<NodeId, PromotionWait> waits) {
+        promotionWaits = waits;
     }
 
     public void comparison(ComparisonStatus status) {

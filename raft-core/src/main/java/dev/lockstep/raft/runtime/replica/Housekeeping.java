@@ -78,6 +78,7 @@ public final class Housekeeping {
             driver.updateSlowdown(now); // timers return to normal as soon as the peers do
         }
         GroupView view = context.view();
+        view.promotionWaits(core.promotionWaits());
         view.noLeaderCause(NoLeaderCause.of(core, view, context.coreLoop().peers().states()));
         driver.tickDue(driver.announced().leads() && !isEstablished);
     }

@@ -28,7 +28,7 @@ class ChangePlanTest {
                                 .filter(nonMember -> nonMember.node().equals(node))
                                 .findFirst()
                                 .orElse(null);
-        return new ChangePlan(current, there, there, learner -> true);
+        return new ChangePlan(current, there, there, learner -> null);
     }
 
     private static Membership target(ChangePlan plan, MembershipChange.Builder change) {

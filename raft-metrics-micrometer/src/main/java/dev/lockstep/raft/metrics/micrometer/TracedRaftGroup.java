@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.node.Backup;
@@ -80,6 +81,11 @@ final class TracedRaftGroup extends TracedGroup implements RaftGroup {
     @Override
     public boolean hasBeenReady() {
         return group.hasBeenReady();
+    }
+
+    @Override
+    public Map<NodeId, PromotionWait> promotionWaits() {
+        return group.promotionWaits();
     }
 
     @Override

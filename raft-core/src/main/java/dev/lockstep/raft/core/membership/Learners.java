@@ -1,0 +1,73 @@
+package dev.lockstep.raft.core.membership;
+
+import dev.lockstep.raft.core.progress.Progress;
+import dev.lockstep.raft.core.progress.ProgressTracker;
+import dev.lockstep.raft.model.PromotionWait;
+import dev.lockstep.raft.model.ReplicaId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** A leader's {@link PromotionGate} for each learner. */
+public final class Learners {
+    private final List<PromotionGate> gates = new ArrayList<>();
+
+    /** Advances the gates, and follows the membership. Called once per heartbeat. */
+    void onHeartbeat(
+            List<ReplicaId> learners,
+            ProgressTracker followers,
+            Function<Progress, PromotionGate> newGate) {
+        gates.removeIf(gate -> !learners.contains(gate.learner.replica));
+        gates.forEach(PromotionGate::onHeartbeat);
+        for (ReplicaId learner : learners) {
+            Progress follower = followers.of(learner);
+            if (follower != null && gateOf(learner) == null) {
+                gates.add(newGate.apply(follower));
+            }
+        }
+    }
+
+    boolean isEmpty() {
+        return gates.isEmpty();
+    }
+
+    private @Nullable PromotionGate gateOf(ReplicaId replica) {
+        for (int i = 0; i < gates.size(); i++) {
+            if (gates.get(i).learner.replica.equals(replica)) {
+                return gates.get(i);
+            }
+        }
+        return null;
+    }
+
+    /** Returns why a learner must not be promoted now, or null. */
+    @Nullable PromotionWait reasonToWait(ReplicaId learner) {
+        PromotionGate gate = gateOf(learner);
+        return gate == null ? PromotionWait.CATCHING_UP : gate.reasonToWait();
+    }
+
+    public void onReport(ReplicaId from, long index) {
+        gates.forEach(gate -> gate.onReport(from, index));
+    }
+
+    public void onAsked(ReplicaId replica) {
+        tell(replica, PromotionGate::onAsked);
+    }
+
+    public void onHeartbeatReply(ReplicaId replica) {
+        tell(replica, PromotionGate::onHeartbeatReply);
+    }
+
+    public void onConnected(ReplicaId replica) {
+        tell(replica, PromotionGate::onConnected);
+    }
+
+    private void tell(ReplicaId replica, Consumer<PromotionGate> event) {
+        PromotionGate gate = gateOf(replica);
+        if (gate != null) {
+            event.accept(gate);
+        }
+    }
+}

@@ -1,0 +1,381 @@
+package dev.lockstep.raft.testkit.runtime.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.PromotionWait;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.node.AutopilotOptions;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateHasher;
+import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.testkit.cluster.RaftCluster;
+import dev.lockstep.raft.testkit.cluster.ReplicatedGroup;
+import dev.lockstep.raft.testkit.runtime.SimulatedHosts;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A new replica votes only after its comparison, and never waits for one that cannot come. */
+@Tag("simulation")
+class PromotionSimulationTest {
+    private static final Payload ONE = Payload.of(1);
+    private static final RaftOptions OPTIONS =
+            RaftOptions.defaults().with().keptLogBytes(0).build();
+
+    /** The time that a promotion may take apart from hashing. */
+    private static final int PROMPT_MILLIS = 800;
+
+    private RaftCluster cluster;
+    private ReplicatedGroup<Counter> group;
+    private Consumer<Duration> sleeper;
+    private final List<Counter> machines = new ArrayList<>();
+
+    // The release of the next replica.
+    private Hash hash = Hash.HASHER;
+    private long hashMillis;
+    private long restoreMillis;
+    private boolean misreadsSnapshots;
+
+    enum Hash {
+        NONE,
+        PLAIN,
+        HASHER,
+        OTHER_VERSION,
+        THROWS
+    }
+
+    private final class Counter implements StateMachine, StateHasher {
+        private final Hash kind = hash;
+        private final long lost = misreadsSnapshots ? 1 : 0;
+        long costMillis = hashMillis;
+        long count;
+
+        @Override
+        public Payload apply(Command command) {
+            count++;
+            return Payload.EMPTY;
+        }
+
+        @Override
+        public Payload query(Payload query) {
+            return Payload.of(count);
+        }
+
+        @Override
+        public SnapshotSource snapshot() {
+            long copy = count;
+            return out -> out.writeLong(copy);
+        }
+
+        @Override
+        public void restore(DataInputStream in) throws IOException {
+            spend(restoreMillis);
+            count = in.readLong() - lost;
+        }
+
+        @Override
+        public OptionalLong stateHash() {
+            return kind == Hash.PLAIN ? OptionalLong.of(count) : OptionalLong.empty();
+        }
+
+        @Override
+        public OptionalLong stateHashVersion() {
+            return OptionalLong.of(kind == Hash.OTHER_VERSION ? 1 : 0);
+        }
+
+        @Override
+        public StateHasher stateHasher() {
+            return kind == Hash.NONE || kind == Hash.PLAIN ? null : this;
+        }
+
+        @Override
+        public long scheme() {
+            return 1;
+        }
+
+        @Override
+        public LongSupplier capture() {
+            long copy = count;
+            return () -> {
+                if (kind == Hash.THROWS) {
+                    throw new IllegalStateException("no hash");
+                }
+                spend(costMillis);
+                return copy;
+            };
+        }
+    }
+
+    private void spend(long millis) {
+        if (millis > 0) {
+            sleeper.accept(Duration.ofMillis(millis));
+        }
+    }
+
+    @AfterEach
+    void close() {
+        if (cluster != null) {
+            cluster.close();
+        }
+    }
+
+    private void start(int voters, long seed) {
+        cluster = RaftCluster.simulated(voters, seed).options(OPTIONS);
+        sleeper = cluster.sleeper();
+        group =
+                cluster.open(
+                        "g",
+                        () -> {
+                            machines.add(new Counter());
+                            return machines.get(machines.size() - 1);
+                        });
+        group.onLeader().propose(ONE).join();
+        pass(2_000 + 2 * hashMillis);
+        cluster.nodes().forEach(node -> group.on(node).snapshot().join());
+        lead("n1");
+    }
+
+    private void lead(String node) {
+        if (!group.leader().equals(node)) {
+            group.onLeader().transferLeadership(NodeId.of(node)).join();
+        }
+    }
+
+    private void pass(long millis) {
+        cluster.pass(Duration.ofMillis(millis));
+    }
+
+    private void change(MembershipChange.Builder change) {
+        group.on("n1").changeMembers(change.build()).join();
+    }
+
+    private String addVoter() {
+        String node = cluster.add();
+        change(MembershipChange.builder().addVoter(node));
+        return node;
+    }
+
+    /** Returns whether the node gets a vote within the time, under writes. */
+    private boolean votesWithin(String node, long millis) {
+        for (long passed = 0; passed < millis; passed += 100) {
+            var unused = group.on("n1").propose(ONE);
+            pass(100);
+            Membership members = group.on("n1").members().membership();
+            if (members.isVoter(members.on(NodeId.of(node)))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private PromotionWait waitOf(String node) {
+        return group.onLeader().promotionWaits().get(NodeId.of(node));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "3, HASHER, 2000, 0",
+        "3, HASHER, 90000, 0",
+        "3, HASHER, 0, 90000",
+        "3, PLAIN, 0, 2000",
+        "1, HASHER, 2000, 0"
+    })
+    void replicaThatMisreadsItsSnapshotNeverVotes(int voters, Hash kind, long cost, long restore) {
+        hash = kind;
+        start(voters, 1);
+        misreadsSnapshots = true;
+        hashMillis = cost;
+        restoreMillis = restore;
+        String node = addVoter();
+
+        assertThat(votesWithin(node, cost + restore + 3_000)).isFalse();
+        assertThat(waitOf(node)).isEqualTo(PromotionWait.DIFFERS);
+        assertThatThrownBy(() -> change(MembershipChange.builder().promote(node)))
+                .hasMessageContaining("differs");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "3, HASHER, HASHER, 0",
+        "3, HASHER, HASHER, 8000",
+        "1, HASHER, HASHER, 2000",
+        "3, PLAIN, PLAIN, 0",
+        "3, NONE, NONE, 0",
+        "3, HASHER, NONE, 0",
+        "3, NONE, HASHER, 0",
+        "3, HASHER, OTHER_VERSION, 0",
+        "3, HASHER, THROWS, 0",
+        "3, THROWS, HASHER, 0"
+    })
+    void correctReplicaWaitsForAtMostOneHash(int voters, Hash old, Hash next, long cost) {
+        hash = old;
+        start(voters, 1);
+        hash = next;
+        hashMillis = cost;
+
+        assertThat(votesWithin(addVoter(), cost + PROMPT_MILLIS)).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"NONE, true", "HASHER, false"})
+    void replicaWithoutAComparisonDoesNotWaitForItsRestore(Hash kind, boolean comparesOnOpen) {
+        hash = kind;
+        start(3, 1);
+        cluster.options(OPTIONS.with().compareStateOnOpen(comparesOnOpen).build());
+        hashMillis = 5_000;
+        restoreMillis = 5_000;
+
+        assertThat(votesWithin(addVoter(), PROMPT_MILLIS)).isTrue();
+    }
+
+    @Test
+    void voterThatIsDownDelaysNothing() {
+        start(3, 1);
+        cluster.kill("n3");
+
+        assertThat(votesWithin(addVoter(), PROMPT_MILLIS)).isTrue();
+    }
+
+    @Test
+    void voterWhoseHashHangsDelaysNothing() {
+        start(2, 1);
+        machines.get(1).costMillis = 1_000_000;
+
+        assertThat(votesWithin(addVoter(), PROMPT_MILLIS)).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 600", "false, 60"})
+    void hashThatNeverEndsDelaysThePromotionForABoundedTime(boolean onLearner, int seconds) {
+        start(1, 1);
+        hashMillis = onLearner ? 10_000_000 : 0;
+        machines.get(0).costMillis = onLearner ? 0 : 10_000_000;
+        String node = addVoter();
+
+        pass(59_000);
+        assertThat(waitOf(node)).isEqualTo(PromotionWait.COMPARING);
+        pass((seconds - 59) * 1_000L);
+        assertThat(votesWithin(node, 2_000)).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"HASHER, 100, 800", "PLAIN, 100, 800", "PLAIN, 0, 3000"})
+    void standbyIsPromotedByTheNextLeader(Hash kind, int priority, int millis) {
+        hash = kind;
+        start(3, 1);
+        cluster.options(OPTIONS.with().electionPriority(priority).build());
+        String node = cluster.add();
+        change(MembershipChange.builder().addLearner(node));
+        pass(3_000);
+        machines.forEach(each -> each.costMillis = 30_000);
+        lead("n2");
+
+        var unused = group.on("n1").changeMembers(MembershipChange.builder().promote(node).build());
+        assertThat(votesWithin(node, millis)).isTrue();
+    }
+
+    @Test
+    void standbyIsComparedAgainAfterARestart() {
+        start(3, 1);
+        String node = cluster.add();
+        change(MembershipChange.builder().addLearner(node));
+        pass(3_000);
+        cluster.stop(node);
+        misreadsSnapshots = true;
+        hashMillis = 2_000;
+        cluster.start(node);
+        pass(500);
+
+        assertThatThrownBy(() -> change(MembershipChange.builder().promote(node)))
+                .hasMessageContaining("differs");
+    }
+
+    static IntStream seeds() {
+        return IntStream.rangeClosed(1, Boolean.getBoolean("lockstep.long") ? 300 : 24);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    @Tag("slow")
+    void faultsDuringTheComparisonNeitherSkipNorBlockIt(int seed) {
+        Random random = new Random(seed);
+        hashMillis = random.nextInt(2_000);
+        start(3, seed);
+        misreadsSnapshots = seed % 2 == 0;
+        hashMillis += random.nextInt(4_000);
+        String node = addVoter();
+        for (int fault = 0; fault < 3; fault++) {
+            pass(random.nextInt(1_500));
+            switch (random.nextInt(4)) {
+                case 0 -> cluster.isolate(node);
+                case 1 -> cluster.isolate(group.leader());
+                case 2 -> {
+                    cluster.kill(node);
+                    cluster.start(node);
+                }
+                default -> {
+                    var unused = group.onLeader().transferLeadership(null);
+                }
+            }
+            pass(random.nextInt(6_000));
+            cluster.heal();
+        }
+
+        assertThat(votesWithin(node, 30_000)).isEqualTo(!misreadsSnapshots);
+    }
+
+    @Test
+    void autopilotSkipsAStandbyThatDiffers() {
+        SimulatedHosts hosts = new SimulatedHosts();
+        AutopilotOptions autopilot =
+                AutopilotOptions.defaults()
+                        .withDeadAfter(Duration.ofSeconds(15))
+                        .withStableAfter(Duration.ofSeconds(3));
+        Consumer<RaftHost.Builder> settings =
+                builder ->
+                        builder.peers("n1=n1:1", "n2=n2:1", "n3=n3:1", "n4=n4:1", "n5=n5:1")
+                                .options(OPTIONS)
+                                .autopilot(autopilot);
+        RaftGroup first = hosts.start("n1", new Counter(), settings);
+        hosts.start("n2", new Counter(), settings);
+        hosts.start("n3", null, settings);
+        hosts.await(first.propose(ONE));
+        hosts.lead("n1");
+        hosts.pass(1_000);
+        hosts.await(first.snapshot());
+        hosts.kill("n2"); // without a majority of hashes, the faulty standby does not halt
+        for (String node : List.of("n4", "n5")) {
+            misreadsSnapshots = node.equals("n4");
+            hosts.start(node, new Counter(), settings);
+            hosts.await(first.changeMembers(MembershipChange.builder().addLearner(node).build()));
+            hosts.pass(3_000);
+        }
+        hosts.pass(15_000);
+
+        assertThat(first.members().membership().voters())
+                .map(voter -> voter.node().value())
+                .containsExactlyInAnyOrder("n1", "n3", "n5");
+        assertThat(first.promotionWaits()).containsEntry(NodeId.of("n4"), PromotionWait.DIFFERS);
+    }
+}
