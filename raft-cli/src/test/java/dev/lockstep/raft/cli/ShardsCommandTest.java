@@ -125,6 +125,30 @@ class ShardsCommandTest {
         assertHealthy();
     }
 
+    @Test
+    void recoveredHostIsShownWithItsReplicas() throws Exception {
+        start("c", 3, nodes(3));
+        shards("n1").awaitSettled().join();
+        cluster.host("n3").close();
+        run(
+                        "storage recover-group --yes --index-floor 1000 --group s-0-of-4 --into",
+                        root.resolve("newn3"),
+                        root.resolve("cn3"))
+                .prints("s-0-of-4");
+        startHost("new", "n3", nodes(3));
+
+        await().untilAsserted(
+                        () ->
+                                assertThat(
+                                                run("shards status")
+                                                        .fails(1, "RESTORED", "must be kept")
+                                                        .out())
+                                        .doesNotContain("DISK_LOST")
+                                        .containsPattern("n3 +listed +4"));
+        assertThat(shards("n1").plan(nodes(3)).join().changes())
+                .allMatch(change -> change.shard() == 0);
+    }
+
     private void assertHealthy() {
         run("status --wait").prints("is healthy");
         await().untilAsserted(

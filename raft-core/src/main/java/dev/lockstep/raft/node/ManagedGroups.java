@@ -9,6 +9,7 @@ import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.StateMachine;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -71,6 +72,16 @@ public final class ManagedGroups {
                 ? CompletableFuture.failedFuture(
                         new NotDone(NotDone.Reason.CLOSED, "group " + group + " is not open"))
                 : host.call(() -> handle.operator().transferIfEligible(target));
+    }
+
+    /**
+     * Returns why the local replica cannot write or receive a snapshot, such as for lack of space.
+     *
+     * @since 0.7
+     */
+    public Optional<String> copyFailure(String group) {
+        return Optional.ofNullable(host.runtime.groups().group(GroupId.of(group)))
+                .map(handle -> handle.view().snapshotFailure());
     }
 
     /**

@@ -16,6 +16,7 @@ import dev.lockstep.raft.runtime.health.Phrases;
 import dev.lockstep.raft.runtime.health.ReadinessCheck;
 import dev.lockstep.raft.runtime.health.Refusals;
 import dev.lockstep.raft.runtime.health.ResourceChecks;
+import dev.lockstep.raft.runtime.health.ShardRemedies;
 import dev.lockstep.raft.runtime.health.StoreCheck;
 import dev.lockstep.raft.runtime.health.TimerCheck;
 import dev.lockstep.raft.runtime.health.VolumeCheck;
@@ -33,9 +34,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
@@ -173,6 +176,7 @@ public final class HostFindings {
         Map<String, GroupView> members = new TreeMap<>();
         Map<String, Map<String, QuotaUse>> quotas = new TreeMap<>();
         Map<String, GroupView> required = new TreeMap<>();
+        Set<String> managed = new HashSet<>();
         List<GroupHandle> groups = inspector.groups();
         ReadinessScope scope = inspector.scope(groups, HostInspector.MAX_UNAPPLIED, id -> true);
         for (GroupHandle group : groups) {
@@ -187,6 +191,9 @@ public final class HostFindings {
                 required.put(name, group.view());
             }
             handles.put(name, group);
+            if (group.context().isManaged()) {
+                managed.add(name);
+            }
             // The only fault of a moving replica is a false alarm about a former incarnation.
             if (!isMoving || group.view().roleView().fault() == null) {
                 views.put(name, group.view());
@@ -213,13 +220,16 @@ public final class HostFindings {
                         ? HostFinding.notChecked(ReadinessCheck.NAME, "no group is open")
                         : HostFinding.ok(ReadinessCheck.NAME, "all groups are ready"));
         all.addAll(MemberChecks.connections(members.values(), self, inspector.connectedPeers()));
-        all.addAll(MemberChecks.voters(members));
+        all.addAll(MemberChecks.voters(members, managed));
         all.addAll(MemberChecks.soleVoters(members, inspector.connectedPeers()));
         all.addAll(witnesses.findings(members, inspector.connectedPeers()));
         all.addAll(ZoneCheck.run(members, inspector.connectedPeers(), capabilities::zone));
         all.addAll(ResourceChecks.quotas(quotas));
         all.add(TimerCheck.run(views, clock));
         all.addAll(ComparisonCheck.run(members));
+        if (!managed.isEmpty()) {
+            all.replaceAll(each -> ShardRemedies.adapt(each, managed.size() < groups.size()));
+        }
     }
 
     private Map<String, GroupView> views() {

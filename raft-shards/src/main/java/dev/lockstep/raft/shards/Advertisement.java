@@ -16,6 +16,10 @@ import org.jspecify.annotations.Nullable;
  * @param shard the shard that it offers to receive, or -1
  * @param replica the incarnation of its replica of that shard, or null
  * @param failing some of the shards whose replicas it cannot open, run or write
+ * @param votes whether it started with a replica that votes, which a wiped host does not
+ * @param full those of the failing shards whose copies do not fit on its disk
+ * @param copiedBytes the bytes that it has stored of the offered shard's snapshot
+ * @param totalBytes the size of that snapshot, or 0 if none is arriving
  */
 record Advertisement(
         int count,
@@ -25,13 +29,25 @@ record Advertisement(
         @Nullable UUID directory,
         int shard,
         @Nullable UUID replica,
-        List<Integer> failing) {
+        List<Integer> failing,
+        boolean votes,
+        List<Integer> full,
+        long copiedBytes,
+        long totalBytes) {
     /** All of a host's attributes share 2,048 bytes. */
     static final int MAX_FAILING = 8;
 
     private static final String NONE = "-";
 
     String encode() {
+        String text = encodeRequired() + (votes ? " 1" : " 0");
+        return full.isEmpty() && totalBytes == 0
+                ? text
+                : text + " " + text(full) + " " + copiedBytes + " " + totalBytes;
+    }
+
+    /** Returns the fields that moves depend on. The others only explain the status. */
+    String encodeRequired() {
         return String.join(
                 " ",
                 Integer.toString(count),
@@ -41,14 +57,25 @@ record Advertisement(
                 Objects.toString(directory, NONE),
                 Integer.toString(shard),
                 Objects.toString(replica, NONE),
-                failing.isEmpty()
-                        ? NONE
-                        : failing.stream().map(String::valueOf).collect(Collectors.joining(",")));
+                text(failing));
+    }
+
+    private static String text(List<Integer> shards) {
+        return shards.isEmpty()
+                ? NONE
+                : shards.stream().map(String::valueOf).collect(Collectors.joining(","));
+    }
+
+    private static List<Integer> shards(String field) {
+        return field.equals(NONE)
+                ? List.of()
+                : Stream.of(field.split(",")).map(Integer::valueOf).toList();
     }
 
     /** Returns null for a missing or malformed attribute. Further fields are ignored. */
     static @Nullable Advertisement decode(@Nullable String text) {
         String[] fields = text == null ? new String[0] : text.split(" ", -1);
+        boolean copies = fields.length >= 12;
         try {
             return fields.length < 8
                     ? null
@@ -60,11 +87,11 @@ record Advertisement(
                             optional(fields[4]),
                             Integer.parseInt(fields[5]),
                             optional(fields[6]),
-                            fields[7].equals(NONE)
-                                    ? List.of()
-                                    : Stream.of(fields[7].split(","))
-                                            .map(Integer::valueOf)
-                                            .toList());
+                            shards(fields[7]),
+                            fields.length > 8 && fields[8].equals("1"),
+                            copies ? shards(fields[9]) : List.of(),
+                            copies ? Long.parseLong(fields[10]) : 0,
+                            copies ? Long.parseLong(fields[11]) : 0);
         } catch (IllegalArgumentException e) {
             return null;
         }
@@ -72,6 +99,10 @@ record Advertisement(
 
     private static @Nullable UUID optional(String field) {
         return field.equals(NONE) ? null : UUID.fromString(field);
+    }
+
+    boolean isDownloading(int number) {
+        return number == shard && totalBytes > 0;
     }
 
     /** Returns the replica that this host has ready for a shard, or for the directory as -1. */

@@ -4,11 +4,9 @@ import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
-import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.GroupManager;
 import dev.lockstep.raft.node.GroupStatus;
-import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -53,6 +51,7 @@ final class Controller implements GroupManager {
     private final LocalShards shards;
     private final Receiver receiver;
     private final Directory directory;
+    private final Advertiser advertiser;
     private final boolean startedWithShards;
     private final long startedNanos;
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -65,7 +64,6 @@ final class Controller implements GroupManager {
     private volatile @Nullable String refusal;
 
     private volatile boolean stopped;
-    private String advertised = "";
 
     Controller(RaftHost host, ShardSettings settings) throws IOException {
         this.host = host;
@@ -97,6 +95,7 @@ final class Controller implements GroupManager {
         directory =
                 new Directory(
                         host, settings, loop, startedWithShards || logs.contains(directoryName));
+        advertiser = new Advertiser(host, settings, shards, loop);
         shards.openStored(stored, files);
         advertise(null);
     }
@@ -133,7 +132,7 @@ final class Controller implements GroupManager {
         shards.reconcile(state, hosts);
         advertise(
                 state != null && moves && hosts.isAdmitted(self, state.layout())
-                        ? receiver.choose(state)
+                        ? receiver.choose(state, hosts)
                         : null);
         if (state != null) {
             lead(state, moves, hosts);
@@ -168,29 +167,8 @@ final class Controller implements GroupManager {
     }
 
     private void advertise(@Nullable LocalShard offered) {
-        DirectoryState known = directory.state();
-        UUID replica = offered == null ? null : incarnation(offered.group);
-        String text =
-                new Advertisement(
-                                names.count(),
-                                settings.replicas(),
-                                host.identity().incarnation(),
-                                startedWithShards || (known != null && refusal == null),
-                                incarnation(directory.group()),
-                                offered == null ? -1 : offered.number,
-                                replica,
-                                shards.failing(Advertisement.MAX_FAILING))
-                        .encode();
-        if (!text.equals(advertised)) {
-            host.advertise(names.attribute(), text);
-            advertised = text;
-        }
-    }
-
-    private static @Nullable UUID incarnation(RaftGroup group) {
-        return group.status().role() == Role.HALTED
-                ? null
-                : group.localReplica().map(ReplicaId::incarnation).orElse(null);
+        boolean hasData = startedWithShards || (directory.state() != null && refusal == null);
+        advertiser.advertise(hasData, directory.group(), offered);
     }
 
     /** Moves the shards that this host leads, and tells the directory what it does not know. */
@@ -311,6 +289,10 @@ final class Controller implements GroupManager {
 
     ShardStatus status() {
         return new StatusView(settings, directory, hosts()).status();
+    }
+
+    List<ShardStatus.Copy> copies() {
+        return new StatusView(settings, directory, hosts()).copies();
     }
 
     /** Throws if calls by key cannot succeed on this host. */

@@ -90,7 +90,8 @@ final class HostLists {
             listed.add(known);
         }
         Layout next = Planner.next(state, Nodes.of(members.membership().voters()), listed, history);
-        return new Planned(next, Planner.describe(names, state, next));
+        return new Planned(
+                next, Planner.describe(names, state, next, node -> view.isRecovered(node, old)));
     }
 
     private String unknown(NodeId node, HostView view) {

@@ -53,6 +53,15 @@ final class HostView {
         return theirs != null && layout.admits(node, theirs.disk());
     }
 
+    /** Returns whether a listed host has its replicas in a directory that a storage tool wrote. */
+    boolean isRecovered(NodeId node, Layout layout) {
+        Advertisement theirs = of(node);
+        return theirs != null
+                && theirs.votes()
+                && layout.host(node) != null
+                && !isAdmitted(node, layout);
+    }
+
     /** Returns the advertisement of a host that knows the set to exist, or null. */
     @Nullable Advertisement anyWithData() {
         for (NodeId node : connected) {

@@ -199,10 +199,13 @@ final class MoveRules {
                     false);
         }
         if (!hosts.isAdmitted(node, goal.layout())) {
-            return new Wait(ShardStatus.Reason.DISK_LOST, lostDisk(node), false);
+            // A report has no code for RESTORED, so StatusView tells the two apart.
+            String detail =
+                    hosts.isRecovered(node, goal.layout()) ? recovered(node) : lostDisk(node);
+            return new Wait(ShardStatus.Reason.DISK_LOST, detail, false);
         }
         if (theirs.failing().contains(goal.shard())) {
-            return new Wait(ShardStatus.Reason.REFUSED, failing(node), false);
+            return new Wait(ShardStatus.Reason.REFUSED, failing(node, theirs, goal.shard()), false);
         }
         if (members.on(node) == null) {
             return new Wait(
@@ -216,8 +219,16 @@ final class MoveRules {
                         false);
     }
 
-    static String failing(NodeId node) {
+    static String failing(NodeId node, Advertisement theirs, int shard) {
+        if (theirs.full().contains(shard)) {
+            return node + " cannot store the copy; check its free disk space";
+        }
         return "the replica on " + node + " does not open, has halted, or has a full disk";
+    }
+
+    static String recovered(NodeId node) {
+        return node
+                + " runs with a recovered data directory, which may hold the only copy and must be kept";
     }
 
     static String lostDisk(NodeId node) {

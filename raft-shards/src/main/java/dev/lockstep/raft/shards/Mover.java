@@ -3,7 +3,9 @@ package dev.lockstep.raft.shards;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.PeerProgress;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.node.GroupReport;
 import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.RaftGroup;
 import java.util.List;
@@ -88,7 +90,7 @@ final class Mover {
                         if (now.equals(subject)
                                 && report.status().term() == term
                                 && committed.equals(stable(report.status()))) {
-                            take(
+                            MoveRules.Step step =
                                     new MoveRules(
                                                     loop.self(),
                                                     committed,
@@ -96,7 +98,8 @@ final class Mover {
                                                     goal,
                                                     hosts,
                                                     loop.timeoutNanos())
-                                            .next(!transferFailed));
+                                            .next(!transferFailed);
+                            take(cannotSend(step, report, goal, hosts) ? unsent() : step);
                         }
                     },
                     cause -> {});
@@ -106,6 +109,28 @@ final class Mover {
             loop.soon();
         }
         return outcome;
+    }
+
+    /**
+     * A failure to write a copy matters only while a member waits for one, and none is arriving.
+     */
+    private boolean cannotSend(
+            MoveRules.Step step, GroupReport report, MoveRules.Goal goal, HostView hosts) {
+        return step instanceof MoveRules.Wait wait
+                && wait.reason() == ShardStatus.Reason.COPYING
+                && loop.managed().copyFailure(group.id().name()).isPresent()
+                && report.snapshotTransfers().isEmpty()
+                && report.peers().stream()
+                        .filter(peer -> peer.stage() == PeerProgress.Stage.SNAPSHOT)
+                        .map(peer -> hosts.of(peer.replica().node()))
+                        .anyMatch(theirs -> theirs != null && !theirs.isDownloading(goal.shard()));
+    }
+
+    private MoveRules.Wait unsent() {
+        return new MoveRules.Wait(
+                ShardStatus.Reason.REFUSED,
+                "its leader " + loop.self() + " cannot write a copy; check its free disk space",
+                false);
     }
 
     private void take(MoveRules.Step step) {

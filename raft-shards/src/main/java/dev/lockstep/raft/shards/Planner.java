@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.function.ToIntBiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -83,7 +84,9 @@ final class Planner {
         return hosts.stream().collect(Collectors.toMap(Layout.Host::node, Layout.Host::zone));
     }
 
-    static ShardPlan describe(ShardNames names, DirectoryState state, Layout layout) {
+    /** Describes a layout. A recovered host has a new data directory, but needs no copies. */
+    static ShardPlan describe(
+            ShardNames names, DirectoryState state, Layout layout, Predicate<NodeId> isRecovered) {
         Map<NodeId, Integer> replicas = new TreeMap<>();
         layout.hosts().forEach(host -> replicas.put(host.node(), 0));
         Map<NodeId, Integer> leaders = new TreeMap<>(replicas);
@@ -94,7 +97,12 @@ final class Planner {
             leaders.merge(wanted.leader(), 1, Integer::sum);
             List<NodeId> voters = state.voters(shard);
             List<NodeId> intact =
-                    voters.stream().filter(node -> !hasNewDisk(node, state, layout)).toList();
+                    voters.stream()
+                            .filter(
+                                    node ->
+                                            !hasNewDisk(node, state, layout)
+                                                    || isRecovered.test(node))
+                            .toList();
             if (!intact.equals(wanted.voters()) || !intact.equals(voters)) {
                 changes.add(
                         new ShardPlan.Change(

@@ -1,14 +1,27 @@
 package dev.lockstep.raft.shards;
 
+import dev.lockstep.raft.model.NodeId;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Chooses the one shard that this host offers to receive. Confined to the loop. */
+/**
+ * Chooses the one shard that this host offers to receive: the one with the fewest running voters,
+ * so that repairs come before balancing. Confined to the loop.
+ */
 final class Receiver {
     /** The election timeouts after which a shard that sends nothing gives way to the next. */
     private static final int PATIENCE_TIMEOUTS = 5;
 
     private final LocalShards shards;
     private final ControlLoop loop;
+
+    /** The shards that gave way, and wait until the others have had their turn. */
+    private final Set<Integer> deferred = new HashSet<>();
+
     private int current = -1;
     private long progressNanos;
 
@@ -18,7 +31,7 @@ final class Receiver {
     }
 
     /** Returns the replica to offer, which it opens if necessary, or null if there is none. */
-    @Nullable LocalShard choose(DirectoryState state) {
+    @Nullable LocalShard choose(DirectoryState state, HostView hosts) {
         long now = loop.nowNanos();
         if (current >= 0 && isMissing(current, state)) {
             if (isBeingSent(state)) {
@@ -27,18 +40,45 @@ final class Receiver {
             if (now - progressNanos < PATIENCE_TIMEOUTS * loop.timeoutNanos()) {
                 return offer(state);
             }
+            deferred.add(current);
+        } else {
+            deferred.removeIf(shard -> !isBlocked(state.report(shard)));
         }
-        int last = current;
-        current = -1;
-        for (int step = 1; step <= state.count(); step++) {
-            int shard = (last + step) % state.count();
-            if (isMissing(shard, state)) {
-                current = shard;
-                progressNanos = now;
-                return offer(state);
-            }
+        List<Integer> waiting =
+                IntStream.rangeClosed(1, state.count())
+                        .mapToObj(step -> (current + step) % state.count())
+                        .filter(
+                                shard ->
+                                        isMissing(shard, state)
+                                                && hasLeader(state.report(shard), hosts))
+                        .toList();
+        if (deferred.containsAll(waiting)) {
+            deferred.clear();
         }
-        return null;
+        current =
+                waiting.stream()
+                        .filter(shard -> !deferred.contains(shard))
+                        .min(
+                                Comparator.comparingLong(
+                                        shard -> runningVoters(state.voters(shard), hosts)))
+                        .orElse(-1);
+        progressNanos = now;
+        return current < 0 ? null : offer(state);
+    }
+
+    /** If this host is among the voters of a shard that it lacks, that replica is lost. */
+    private long runningVoters(List<NodeId> voters, HostView hosts) {
+        return voters.stream()
+                .filter(node -> !node.equals(loop.self()) && hosts.of(node) != null)
+                .count();
+    }
+
+    private static boolean hasLeader(@Nullable Report report, HostView hosts) {
+        return report != null && report.leader() != null && hosts.of(report.leader()) != null;
+    }
+
+    private static boolean isBlocked(@Nullable Report report) {
+        return report != null && report.reason() != null && report.reason().isBlocked();
     }
 
     private @Nullable LocalShard offer(DirectoryState state) {

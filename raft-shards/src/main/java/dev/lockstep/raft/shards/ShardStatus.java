@@ -36,7 +36,8 @@ public record ShardStatus(
     }
 
     /**
-     * Returns whether every group has its wanted members, so that unlisted hosts may be stopped.
+     * Returns whether every group has its wanted members and a quorum, so that unlisted hosts may
+     * be stopped.
      */
     public boolean isSettled() {
         return current && version > 0 && moves.isEmpty();
@@ -101,6 +102,19 @@ public record ShardStatus(
             Reason reason,
             String detail) {}
 
+    /**
+     * The progress of a snapshot that a host is receiving, about an election timeout ago.
+     *
+     * @param shard the shard's number
+     * @param group the name of its group
+     * @param to the receiving host
+     * @param transferredBytes the bytes that the host has stored
+     * @param totalBytes the size of the snapshot
+     * @since 0.7
+     */
+    public record Copy(
+            int shard, String group, NodeId to, long transferredBytes, long totalBytes) {}
+
     /** The reasons why a move is not finished. Later releases may add more. */
     public enum Reason {
         /** It waits for its turn, because a host receives one replica at a time. */
@@ -112,7 +126,9 @@ public record ShardStatus(
         /** A wanted host runs with another directory than when the list was set. */
         DISK_LOST(
                 "If the host's data is gone for good, set the host list again. Otherwise restart it with its data."),
-        /** A wanted host cannot run its replica, or the group refused a membership change. */
+        /**
+         * A wanted host cannot store or run its replica, or the group refused a membership change.
+         */
         REFUSED(
                 "If this lasts, check the findings of the group's present and wanted hosts. A halted replica may need 'lockstep reset'."),
         /** The group has no known leader. */
@@ -123,7 +139,10 @@ public record ShardStatus(
         /** The directory has no leader. Shards serve, but none moves. */
         NO_DIRECTORY(
                 "Start a majority of the directory's voters. If they are gone for good, recover that group."),
-        /** The directory was restored or recovered. Shards serve, but none moves. */
+        /**
+         * The directory or a host's data was restored or recovered. Shards serve, but their moves
+         * wait.
+         */
         RESTORED("Set the host list.");
 
         private final String remedy;

@@ -10,6 +10,7 @@ import dev.lockstep.raft.node.GroupStatus;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -89,7 +90,9 @@ final class StatusView {
     private ShardStatus.Move withoutDirectory(ShardStatus.Shard own) {
         GroupStatus status = directory.group().status();
         Fault fault = status.fault();
-        return fault != null && fault.code() == Fault.Code.AMNESIA
+        Advertisement local = hosts.of(status.node());
+        boolean hasShards = local != null && local.votes();
+        return fault != null && fault.code() == Fault.Code.AMNESIA && !hasShards
                 ? move(own, ShardStatus.Reason.DISK_LOST, MoveRules.lostDisk(status.node()))
                 : move(own, ShardStatus.Reason.NO_DIRECTORY, noDirectory());
     }
@@ -138,7 +141,7 @@ final class StatusView {
             Advertisement theirs = hosts.of(node);
             ReplicaId member = known.membership().on(node);
             if (theirs != null && !hosts.isAdmitted(node, layout)) {
-                return move(own, ShardStatus.Reason.DISK_LOST, MoveRules.lostDisk(node));
+                return otherDisk(own, node, layout);
             }
             if (theirs == null && own.wanted().contains(node) && !own.voters().contains(node)) {
                 return move(own, ShardStatus.Reason.HOST_DOWN, node + " is not connected");
@@ -169,6 +172,10 @@ final class StatusView {
 
     private ShardStatus.@Nullable Move shardMove(
             ShardStatus.Shard shard, @Nullable Report report, Layout layout) {
+        ShardStatus.Move unavailable = report == null ? null : withoutQuorum(shard);
+        if (unavailable != null) {
+            return unavailable;
+        }
         if (report != null && report.conformsTo(layout)) {
             return current && !restored ? brokenReplica(shard, layout) : null;
         }
@@ -194,26 +201,101 @@ final class StatusView {
                     ShardStatus.Reason.NO_DIRECTORY,
                     "its leader " + shard.leader() + " runs no replica of the directory");
         }
-        return report.version() == layout.version() && report.reason() != null
-                ? move(shard, report.reason(), report.detail())
-                : move(shard, ShardStatus.Reason.QUEUED, "its leader has yet to report");
+        ShardStatus.Reason reason = report.reason();
+        if (report.version() != layout.version() || reason == null) {
+            return move(shard, ShardStatus.Reason.QUEUED, "its leader has yet to report");
+        }
+        if (reason == ShardStatus.Reason.DISK_LOST) {
+            for (NodeId node : shard.wanted()) {
+                if (hasOtherDisk(node, layout)) {
+                    return otherDisk(shard, node, layout);
+                }
+            }
+        }
+        return move(shard, reason, report.detail() + progress(shard));
+    }
+
+    /**
+     * Counts hosts, so that an election raises no alarm. A leader that can report is believed,
+     * because it may reach hosts that this one does not.
+     */
+    private ShardStatus.@Nullable Move withoutQuorum(ShardStatus.Shard shard) {
+        if (current && shard.leader() != null && hosts.of(shard.leader()) != null) {
+            return null;
+        }
+        List<NodeId> absent =
+                shard.voters().stream().filter(voter -> hosts.of(voter) == null).toList();
+        return 2 * absent.size() < shard.voters().size()
+                ? null
+                : move(
+                        shard,
+                        ShardStatus.Reason.NO_LEADER,
+                        "no quorum of its voters %s is connected; %s are missing"
+                                .formatted(shard.voters(), absent));
+    }
+
+    List<ShardStatus.Copy> copies() {
+        List<ShardStatus.Copy> copies = new ArrayList<>();
+        for (NodeId node : hosts.connected()) {
+            Advertisement theirs = hosts.of(node);
+            if (theirs != null && theirs.totalBytes() > 0) {
+                copies.add(
+                        new ShardStatus.Copy(
+                                theirs.shard(),
+                                settings.names().group(theirs.shard()),
+                                node,
+                                theirs.copiedBytes(),
+                                theirs.totalBytes()));
+            }
+        }
+        return List.copyOf(copies);
+    }
+
+    private String progress(ShardStatus.Shard shard) {
+        StringBuilder text = new StringBuilder();
+        for (NodeId node : shard.wanted()) {
+            Advertisement theirs = hosts.of(node);
+            if (theirs != null && theirs.isDownloading(shard.number())) {
+                text.append(
+                        String.format(
+                                Locale.ROOT,
+                                "; %s has %,d of %,d bytes",
+                                node,
+                                theirs.copiedBytes(),
+                                theirs.totalBytes()));
+            }
+        }
+        return text.toString();
     }
 
     /** A leader reports only changes of members, so a voter's host must tell of its failure. */
     private ShardStatus.@Nullable Move brokenReplica(ShardStatus.Shard shard, Layout layout) {
         for (NodeId voter : shard.voters()) {
             Advertisement theirs = hosts.of(voter);
-            if (hasLostDisk(voter, layout)) {
-                return move(shard, ShardStatus.Reason.DISK_LOST, MoveRules.lostDisk(voter));
+            if (hasOtherDisk(voter, layout)) {
+                return otherDisk(shard, voter, layout);
             }
             if (theirs != null && theirs.failing().contains(shard.number())) {
-                return move(shard, ShardStatus.Reason.REFUSED, MoveRules.failing(voter));
+                return move(
+                        shard,
+                        ShardStatus.Reason.REFUSED,
+                        MoveRules.failing(voter, theirs, shard.number()));
             }
         }
         return null;
     }
 
+    private ShardStatus.Move otherDisk(ShardStatus.Shard shard, NodeId node, Layout layout) {
+        return hosts.isRecovered(node, layout)
+                ? move(shard, ShardStatus.Reason.RESTORED, MoveRules.recovered(node))
+                : move(shard, ShardStatus.Reason.DISK_LOST, MoveRules.lostDisk(node));
+    }
+
     private boolean hasLostDisk(NodeId node, Layout layout) {
+        return hasOtherDisk(node, layout) && !hosts.isRecovered(node, layout);
+    }
+
+    private boolean hasOtherDisk(NodeId node, Layout layout) {
         return !restored
                 && layout.host(node) != null
                 && hosts.of(node) != null

@@ -13,7 +13,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -148,6 +150,30 @@ class BlockedMovesTest {
         hosts.startSet("n3");
 
         hosts.settle("n2");
+    }
+
+    @Test
+    void damagedShardsAreCopiedFirstAndABlockedOneGivesWay() {
+        SimulatedHosts hosts = new SimulatedHosts(11, 8).found(5);
+        List<String> damaged = List.copyOf(hosts.held("n5"));
+        Set<String> order = new LinkedHashSet<>();
+        hosts.set =
+                node ->
+                        Shards.builder("s", 8)
+                                .machine(
+                                        group -> {
+                                            order.add(group);
+                                            return group.equals(damaged.get(0))
+                                                    ? null
+                                                    : new Tally();
+                                        });
+        hosts.add(6, 6).crash("n5");
+        hosts.pass(6000);
+        hosts.join(hosts.shards("n1").setHosts(List.of("n1", "n2", "n6")));
+
+        hosts.await("only the blocked shard is left", () -> shardMoves(hosts, "n1").size() == 1);
+        assertThat(order).hasSize(8);
+        assertThat(order.stream().limit(damaged.size())).hasSameElementsAs(damaged);
     }
 
     @Test

@@ -29,7 +29,7 @@ class PlannerTest {
         for (Layout.Assignment shard : next.shards()) {
             assertThat(shard.voters()).hasSize(3).doesNotHaveDuplicates().contains(shard.leader());
         }
-        return Planner.describe(new ShardNames("s", count), state, next);
+        return Planner.describe(new ShardNames("s", count), state, next, node -> false);
     }
 
     private static int range(Map<NodeId, Integer> loads) {

@@ -72,8 +72,13 @@ public final class MemberChecks {
                 .toList();
     }
 
-    /** Checks the groups, given in the order of their names. */
-    public static List<HostFinding> voters(Map<String, GroupView> groups) {
+    /**
+     * Checks the groups, given in the order of their names.
+     *
+     * @param managed the groups whose manager passes through even numbers of voters, and reports it
+     *     if a change does not finish
+     */
+    public static List<HostFinding> voters(Map<String, GroupView> groups, Set<String> managed) {
         Map<Integer, List<String>> even = new TreeMap<>();
         List<String> onWitness = new ArrayList<>();
         List<String> unknown = new ArrayList<>();
@@ -82,7 +87,8 @@ public final class MemberChecks {
                     Configuration configuration = view.configuration();
                     if (configuration == null || configuration.membership().isJoint()) {
                         unknown.add(name);
-                    } else if (configuration.membership().voters().size() % 2 == 0) {
+                    } else if (configuration.membership().voters().size() % 2 == 0
+                            && !managed.contains(name)) {
                         even.computeIfAbsent(
                                         configuration.membership().voters().size(),
                                         size -> new ArrayList<>())
@@ -109,7 +115,12 @@ public final class MemberChecks {
                             VOTERS,
                             "the voters are changing or unknown in " + Phrases.groups(unknown)));
         } else if (findings.isEmpty()) {
-            findings.add(HostFinding.ok(VOTERS, "no group has an even number of voters"));
+            findings.add(
+                    HostFinding.ok(
+                            VOTERS,
+                            managed.isEmpty()
+                                    ? "no group has an even number of voters"
+                                    : "no unmanaged group has an even number of voters"));
         }
         return findings;
     }

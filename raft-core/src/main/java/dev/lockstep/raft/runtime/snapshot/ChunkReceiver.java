@@ -47,6 +47,9 @@ final class ChunkReceiver {
     /** The last snapshot that did not fit on the disk. Confined to the receive loop. */
     private @Nullable SnapshotId lastOutOfSpace;
 
+    /** The furthest offset stored of that download or the current one. Confined likewise. */
+    private long furthestBytes;
+
     ChunkReceiver(
             GroupId group,
             SnapshotOwner replica,
@@ -118,9 +121,21 @@ final class ChunkReceiver {
     }
 
     private @Nullable SnapshotEvent stored(SnapshotId id, long bytes) {
+        // A retry may start again, so only progress past the failure shows that there is space.
+        if (lastOutOfSpace == null || bytes > furthestBytes) {
+            furthestBytes = bytes;
+            clearOutOfSpace();
+        }
         return bytes < id.bytes()
                 ? new SnapshotEvent.Stored(id, bytes)
                 : continueWith(id, () -> verify(id));
+    }
+
+    private void clearOutOfSpace() {
+        if (lastOutOfSpace != null) {
+            lastOutOfSpace = null;
+            replica.post(finding::clear);
+        }
     }
 
     private @Nullable SnapshotEvent continueWith(SnapshotId id, Step next) {
@@ -130,13 +145,17 @@ final class ChunkReceiver {
 
     private @Nullable SnapshotEvent verify(SnapshotId id) throws IOException {
         SnapshotMeta meta = store.prove(id);
+        if (meta != null) {
+            furthestBytes = 0;
+            clearOutOfSpace();
+        }
         return meta == null
                 ? continueWith(id, () -> verify(id))
                 : new SnapshotEvent.Received(id, meta);
     }
 
     private SnapshotEvent unusable(SnapshotId id, Throwable cause) {
-        if (cause instanceof DiskFullException && store.hasOwnStore()) {
+        if (cause instanceof DiskFullException) {
             replica.post(() -> finding.report(cause));
         }
         if (!(cause instanceof DiskFullException)) {

@@ -31,6 +31,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
@@ -173,7 +174,7 @@ class ChecksTest {
             view.halted(new Fault(Fault.Code.BUG, "message " + i), 1);
             groups.put("g" + i, view);
         }
-        only(MemberChecks.voters(groups), WARNING, "100000 groups have 2 voters");
+        only(MemberChecks.voters(groups, Set.of()), WARNING, "100000 groups have 2 voters");
         AtomicInteger lookups = new AtomicInteger();
         only(
                 ZoneCheck.run(groups, List.of(), node -> "z" + lookups.incrementAndGet()),
