@@ -52,6 +52,7 @@ final class Controller implements GroupManager {
     private final Receiver receiver;
     private final Directory directory;
     private final Advertiser advertiser;
+    private final ReadinessExemptions exemptions;
     private final boolean startedWithShards;
     private final long startedNanos;
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -96,6 +97,7 @@ final class Controller implements GroupManager {
                 new Directory(
                         host, settings, loop, startedWithShards || logs.contains(directoryName));
         advertiser = new Advertiser(host, settings, shards, loop);
+        exemptions = new ReadinessExemptions(names, directory, shards, loop);
         shards.openStored(stored, files);
         advertise(null);
     }
@@ -248,7 +250,12 @@ final class Controller implements GroupManager {
             boolean exists = state == null ? startedWithShards : !state.reports().contains(null);
             if (exists
                     && notReady() == null
-                    && shards.all().stream().allMatch(s -> s.group.hasBeenReady() || isMoving(s))) {
+                    && shards.all().stream()
+                            .allMatch(
+                                    s ->
+                                            s.group.hasBeenReady()
+                                                    || isMoving(s)
+                                                    || exemptions.covers(s))) {
                 ready.complete(null);
             }
         }
@@ -369,10 +376,9 @@ final class Controller implements GroupManager {
         return null;
     }
 
-    /** Shards serve without the directory. */
     @Override
     public boolean isOptional(String group) {
-        return api != null && group.equals(directoryName) && !shards.all().isEmpty();
+        return api != null && exemptions.covers(group);
     }
 
     @Override

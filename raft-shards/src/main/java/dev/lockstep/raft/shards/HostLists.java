@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -53,7 +54,22 @@ final class HostLists {
         return directory
                 .group()
                 .read(Payload.EMPTY)
+                .exceptionallyCompose(error -> CompletableFuture.failedFuture(explain(error)))
                 .thenApplyAsync(count -> compute(nodes), planner);
+    }
+
+    private Throwable explain(Throwable error) {
+        return RaftException.in(error) instanceof NotDone cause
+                        && cause.reason() != NotDone.Reason.CLOSED
+                        && directory.group().status().leader() == null
+                ? new NotDone(
+                        cause.reason(),
+                        "%s. This host follows no leader of %s. %s"
+                                .formatted(
+                                        cause.getMessage(),
+                                        names.directory(),
+                                        ShardStatus.Reason.NO_DIRECTORY.remedy()))
+                : error;
     }
 
     private Planned compute(List<NodeId> nodes) {

@@ -130,7 +130,7 @@ public record ShardStatus(
          * A wanted host cannot store or run its replica, or the group refused a membership change.
          */
         REFUSED(
-                "If this lasts, check the findings of the group's present and wanted hosts. A halted replica may need 'lockstep reset'."),
+                "If this lasts, check the findings of the group's present and wanted hosts. A halted replica may need 'lockstep reset', or 'lockstep storage drop-group' if it is from before a recovery. The former host list undoes a move."),
         /** The group has no known leader. */
         NO_LEADER(
                 "If this outlasts an election, start a majority of the group's voters. If they are gone for good, recover the group."),

@@ -91,6 +91,16 @@ public final class Shards extends ShardClient {
     }
 
     /**
+     * Returns the snapshots that the connected hosts are receiving for moves. A replica that
+     * catches up from the log is not listed. Sends no message.
+     *
+     * @since 0.7
+     */
+    public List<ShardStatus.Copy> copies() {
+        return controller.copies();
+    }
+
+    /**
      * Returns the moves that {@link #setHosts} would start, and changes nothing.
      *
      * @return a future that completes with the plan, or fails as {@code setHosts} would

@@ -157,12 +157,24 @@ class BlockedMovesTest {
         SimulatedHosts hosts = new SimulatedHosts(11, 8).found(5);
         List<String> damaged = List.copyOf(hosts.held("n5"));
         Set<String> order = new LinkedHashSet<>();
+        List<String> overtaken = new ArrayList<>();
         hosts.set =
                 node ->
                         Shards.builder("s", 8)
                                 .machine(
                                         group -> {
-                                            order.add(group);
+                                            if (order.add(group) && !damaged.contains(group)) {
+                                                shardMoves(hosts, node).stream()
+                                                        .filter(
+                                                                move ->
+                                                                        move.from()
+                                                                                .contains(
+                                                                                        NodeId.of(
+                                                                                                "n5")))
+                                                        .map(Move::group)
+                                                        .filter(name -> !order.contains(name))
+                                                        .forEach(overtaken::add);
+                                            }
                                             return group.equals(damaged.get(0))
                                                     ? null
                                                     : new Tally();
@@ -173,7 +185,7 @@ class BlockedMovesTest {
 
         hosts.await("only the blocked shard is left", () -> shardMoves(hosts, "n1").size() == 1);
         assertThat(order).hasSize(8);
-        assertThat(order.stream().limit(damaged.size())).hasSameElementsAs(damaged);
+        assertThat(overtaken).isEmpty();
     }
 
     @Test

@@ -177,7 +177,7 @@ class StatusTest {
         }
 
         hosts.disk("n4").setCapacity(Long.MAX_VALUE);
-        Controller set = hosts.host("n2").managers(Controller.class).get(0);
+        Shards set = hosts.shards("n2");
         hosts.await(
                 "most has arrived",
                 () ->

@@ -48,7 +48,10 @@ public enum ShardGroups {
                     throw new CommandException(
                             Exit.REFUSED, reason + ", so nothing was changed; use " + alternative);
                 }
-                warnings.add(reason + ", so they are left out; use " + alternative);
+                warnings.add(
+                        reason
+                                + ", so they are left out and stay where they are; before you stop a host, use "
+                                + alternative);
             }
         }
         return new GroupBatch(names, batch.notOpen(), batch.unnamed(), warnings);

@@ -33,7 +33,7 @@ public final class ShardsCommand {
     @Command(
             description = {
                 "Shows where the shards are, and why a move waits.",
-                "Exits with 1 if a move is blocked."
+                "Exits with 1 if a move is blocked or a shard has no quorum."
             })
     int status(
             @Option(names = "--set", paramLabel = "NAME", description = "Default: every set.")
