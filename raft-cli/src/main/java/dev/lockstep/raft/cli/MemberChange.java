@@ -5,6 +5,7 @@ import dev.lockstep.raft.admin.api.MemberStep;
 import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.MembersRequest;
 import dev.lockstep.raft.admin.api.PeerInfo;
+import dev.lockstep.raft.admin.api.Promotions;
 import dev.lockstep.raft.cli.console.CommandException;
 import dev.lockstep.raft.cli.console.Exit;
 import dev.lockstep.raft.cli.console.Output;
@@ -133,7 +134,7 @@ final class MemberChange {
         } else if (isMember(old)) {
             add(successor, view.willVote(old) && !swap ? Action.ADD_VOTER : Action.ADD_LEARNER);
         }
-        awaitCatchUp(successor);
+        awaitCatchUp(successor, swap);
         apply(
                 () -> {
                     requireMember(successor);
@@ -151,6 +152,10 @@ final class MemberChange {
 
     /** Waits until the node keeps up with the leader and, unless it is a learner, votes. */
     void awaitCatchUp(String node) {
+        awaitCatchUp(node, false);
+    }
+
+    private void awaitCatchUp(String node, boolean willBePromoted) {
         Deadline deadline = cluster.deadline();
         if (members.joining().contains(node)) {
             deadline.pauseFor(PROMOTION_POLL_MILLIS);
@@ -167,13 +172,19 @@ final class MemberChange {
                 }
                 requireMember(node);
                 Optional<PeerInfo> peer = view.peer(node);
-                if (!members.joining().contains(node)
+                Optional<Promotions.Wait> wait =
+                        willBePromoted || members.joining().contains(node)
+                                ? cluster.comparisonWait(view, node)
+                                : Optional.empty();
+                if (wait.isEmpty()
+                        && !members.joining().contains(node)
                         && peer.map(PeerInfo::caughtUp).orElse(view.isVoter(node))) {
                     progress.update(1, "caught up");
                     return;
                 }
                 state =
-                        peer.map(MemberChange::state)
+                        wait.map(Promotions.Wait::detail)
+                                .or(() -> peer.map(MemberChange::state))
                                 .orElse("the leader's endpoint is unreachable");
                 progress.update(peer.map(PeerInfo::progress).orElse(0.0), state);
             } while (deadline.pause());

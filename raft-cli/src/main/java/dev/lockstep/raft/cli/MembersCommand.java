@@ -15,6 +15,7 @@ import dev.lockstep.raft.model.MembershipChange.Action;
 import dev.lockstep.raft.model.NodeId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -70,6 +71,10 @@ final class MembersCommand {
                         nodes.addAll(members.learners());
                         for (String node : nodes) {
                             Optional<PeerInfo> peer = view.peer(node);
+                            Optional<String> state =
+                                    cluster.comparisonWait(view, node)
+                                            .map(wait -> wait.reason().toLowerCase(Locale.ROOT))
+                                            .or(() -> peer.map(MemberChange::state));
                             rows.add(
                                     List.of(
                                             group,
@@ -77,8 +82,7 @@ final class MembersCommand {
                                             GroupView.role(members, node),
                                             node.equals(leader)
                                                     ? "leader"
-                                                    : peer.map(MemberChange::state)
-                                                            .orElse("unknown"),
+                                                    : state.orElse("unknown"),
                                             peer.map(each -> Long.toString(each.lagEntries()))
                                                     .orElse("-")));
                         }

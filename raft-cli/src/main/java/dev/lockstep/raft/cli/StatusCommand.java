@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -71,6 +72,9 @@ final class StatusCommand implements Callable<Integer> {
         FindingsReport report = stopping == null ? findings(cluster, status) : null;
         output.json(status, "findings", report == null ? null : report.findings());
         print(status, report);
+        if (!output.json && stopping == null) {
+            printPromotions(cluster, status);
+        }
         if (report == null && !output.json && stopping == null) {
             OptionSurvey options = OptionSurvey.of(cluster, status);
             options.notes().forEach(output::text);
@@ -93,6 +97,27 @@ final class StatusCommand implements Callable<Integer> {
             output.text(stopping + " is safe to stop.");
         }
         return Exit.OK.code;
+    }
+
+    /** Prints one line for each learner and reason, however many groups it concerns. */
+    private void printPromotions(Cluster cluster, ClusterInfo status) {
+        if (status.nodes().stream().allMatch(node -> node.learnerIn() == 0)) {
+            return;
+        }
+        Map<String, List<String>> groups = new TreeMap<>();
+        status.nodes().stream()
+                .filter(node -> node.info() != null && node.info().leading() > 0)
+                .flatMap(node -> cluster.promotionWaits(node.node(), null).stream())
+                .forEach(
+                        wait ->
+                                groups.computeIfAbsent(wait.detail(), key -> new ArrayList<>())
+                                        .add(wait.group()));
+        groups.forEach(
+                (detail, names) -> {
+                    String others = names.size() > 1 ? " and " + (names.size() - 1) + " more" : "";
+                    output.text(
+                            "In group " + names.get(0) + others + ", the learner " + detail + ".");
+                });
     }
 
     /** Returns null if no node reports findings, so that only their faults can be shown. */

@@ -8,6 +8,10 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.shards.Shards;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateMachine;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringWriter;
@@ -19,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -147,6 +152,59 @@ class ShardsCommandTest {
                                         .containsPattern("n3 +listed +4"));
         assertThat(shards("n1").plan(nodes(3)).join().changes())
                 .allMatch(change -> change.shard() == 0);
+    }
+
+    @Test
+    void commandsSayWhyADifferingReplicaGetsNoVote() throws Exception {
+        cluster = new CounterCluster("c", OPTIONS, nodes(4));
+        for (String node : nodes(4)) {
+            RaftHost host =
+                    cluster.start(
+                            node, root.resolve(node), AdminServer.builder().token(TOKEN).build());
+            Shards.builder("s", 1)
+                    .initialHosts(nodes(3))
+                    .machine(group -> new Hashing(node.equals("n4") ? 2 : 1))
+                    .start(host);
+        }
+        nodes(4).forEach(node -> shards(node).awaitReady().join());
+        shards("n1").shard(0).propose(Payload.of(1)).join();
+        run("shards hosts n1,n2,n4 --no-wait").prints("The list is set");
+
+        await().untilAsserted(
+                        () ->
+                                run("shards status")
+                                        .fails(1, "REFUSED", "n4 has a state that differs"));
+        await().untilAsserted(() -> run("members list -g s-0-of-1").prints("differs"));
+        await().untilAsserted(
+                        () ->
+                                assertThat(run("status").out())
+                                        .contains("the learner n4 has a state that differs"));
+        run("shards hosts n1,n2,n3").prints("is settled");
+    }
+
+    private record Hashing(long hash) implements StateMachine {
+        @Override
+        public Payload apply(Command command) {
+            return Payload.EMPTY;
+        }
+
+        @Override
+        public Payload query(Payload query) {
+            return Payload.EMPTY;
+        }
+
+        @Override
+        public SnapshotSource snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void restore(DataInputStream in) {}
+
+        @Override
+        public OptionalLong stateHash() {
+            return OptionalLong.of(hash);
+        }
     }
 
     private void assertHealthy() {

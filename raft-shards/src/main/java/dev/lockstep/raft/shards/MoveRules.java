@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerProgress;
+import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.ReplicaId;
 import java.util.Collection;
 import java.util.Comparator;
@@ -22,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  * Chooses a leader's next step towards a goal, from the group's committed members alone. No step
  * depends on an earlier one, so a move needs no recovery after a crash or a change of plan.
  *
- * <p>A voter leaves only in exchange for a learner that has caught up, or once all wanted voters
- * have. The one exception is a voter whose host has a new replica, because its data is gone.
+ * <p>A voter leaves only in exchange for a learner that has caught up and been compared, or once
+ * all wanted voters have. The one exception is a voter whose host has a new replica, because its
+ * data is gone.
  */
 final class MoveRules {
     /**
@@ -55,6 +57,7 @@ final class MoveRules {
     private final long index;
     private final Membership members;
     private final List<NodeId> voters;
+    private final Map<NodeId, PromotionWait> promotions;
     private final Goal goal;
     private final HostView hosts;
     private final long timeoutNanos;
@@ -64,6 +67,7 @@ final class MoveRules {
             NodeId self,
             Configuration committed,
             List<PeerProgress> progress,
+            Map<NodeId, PromotionWait> promotions,
             Goal goal,
             HostView hosts,
             long timeoutNanos) {
@@ -71,6 +75,7 @@ final class MoveRules {
         this.index = committed.index();
         this.members = committed.membership();
         this.voters = Nodes.of(members.voters());
+        this.promotions = promotions;
         this.goal = goal;
         this.hosts = hosts;
         this.timeoutNanos = timeoutNanos;
@@ -109,7 +114,7 @@ final class MoveRules {
             }
         }
         for (NodeId node : Nodes.without(learners, Nodes.of(members.joining()))) {
-            if (goal.voters().contains(node) && isHealthy(node)) {
+            if (goal.voters().contains(node) && isHealthy(node) && comparison(node) == null) {
                 MembershipChange.Builder promotion =
                         MembershipChange.builder().promote(node.value());
                 // A change must keep one voter, so a sole voter leaves in a step of its own.
@@ -204,6 +209,10 @@ final class MoveRules {
                     hosts.isRecovered(node, goal.layout()) ? recovered(node) : lostDisk(node);
             return new Wait(ShardStatus.Reason.DISK_LOST, detail, false);
         }
+        Wait comparison = comparison(node);
+        if (comparison != null && comparison.reason().isBlocked()) {
+            return comparison;
+        }
         if (theirs.failing().contains(goal.shard())) {
             return new Wait(ShardStatus.Reason.REFUSED, failing(node, theirs, goal.shard()), false);
         }
@@ -211,11 +220,27 @@ final class MoveRules {
             return new Wait(
                     ShardStatus.Reason.QUEUED, node + " has yet to start receiving it", false);
         }
+        if (comparison != null) {
+            return comparison;
+        }
         return voters.contains(node) && keepsUp(node)
                 ? null
                 : new Wait(
                         ShardStatus.Reason.COPYING,
                         "the replica on " + node + " has not caught up",
+                        false);
+    }
+
+    /** The leader would refuse this promotion, which would make a slow hash look like a fault. */
+    private @Nullable Wait comparison(NodeId node) {
+        PromotionWait wait = promotions.get(node);
+        return wait == null || wait == PromotionWait.CATCHING_UP
+                ? null
+                : new Wait(
+                        wait == PromotionWait.DIFFERS
+                                ? ShardStatus.Reason.REFUSED
+                                : ShardStatus.Reason.COPYING,
+                        node + " " + wait.description(),
                         false);
     }
 

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.PeerProgress;
+import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.GroupReport;
 import dev.lockstep.raft.node.GroupStatus;
@@ -95,6 +96,7 @@ final class Mover {
                                                     loop.self(),
                                                     committed,
                                                     report.peers(),
+                                                    group.promotionWaits(),
                                                     goal,
                                                     hosts,
                                                     loop.timeoutNanos())
@@ -155,6 +157,10 @@ final class Mover {
     }
 
     private void refused(Throwable cause) {
+        if (group.promotionWaits().containsValue(PromotionWait.COMPARING)) {
+            retryNanos = loop.nowNanos() + loop.timeoutNanos();
+            return; // the comparison began after the request, and has outlasted it
+        }
         String message = String.valueOf(cause.getMessage());
         LOG.info("{}: the change will be retried if it is still needed: {}", group.id(), message);
         waits(

@@ -8,11 +8,14 @@ import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerProgress;
 import dev.lockstep.raft.model.PeerProgress.Stage;
+import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.node.GroupManager;
 import dev.lockstep.raft.node.RaftHost;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -52,6 +55,9 @@ class MoveRulesTest {
                     1 2 3           | 4             | 1 2 4  | PROMOTE n4, REMOVE n3
                     1 2 3           | 6             | 1 2 6  | DISK_LOST
                     1 2 3           | 4:lagging     | 1 2 4  | COPYING
+                    1 2 3           | 4:COMPARING   | 1 2 4  | COPYING
+                    1 2 3           | 4:DIFFERS     | 2 3 4  | REFUSED
+                    1 2 3           | 4:DIFFERS     | 1 2 3  | REMOVE n4
                     1 2 3           | 4:stalled     | 1 2 4  | COPYING
                     1 2 3           | 4:snapshot    | 1 2 4  | COPYING
                     1 2 3           | 4:unreachable | 1 2 4  | COPYING
@@ -79,11 +85,19 @@ class MoveRulesTest {
                 new Membership(replicas(voters, progress), List.of(), replicas(learners, progress));
         List<NodeId> goal = Stream.of(wanted.split(" ")).map(n -> NodeId.of("n" + n)).toList();
 
+        Map<NodeId, PromotionWait> waits = new HashMap<>();
+        for (PromotionWait wait : PromotionWait.values()) {
+            if (("4:" + wait).equals(learners)) {
+                waits.put(NodeId.of("n4"), wait);
+            }
+        }
+
         MoveRules.Step step =
                 new MoveRules(
                                 NodeId.of("n1"),
                                 new Configuration(9, members, true),
                                 progress,
+                                waits,
                                 new MoveRules.Goal(shard, layout, goal, List.of(), NodeId.of("n3")),
                                 view,
                                 TIMEOUT_NANOS)

@@ -16,6 +16,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -26,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class StatusTest {
     private static final int STATE_BYTES = 4 << 20;
 
-    private static final class Bulky implements StateMachine {
+    private static class Bulky implements StateMachine {
         @Override
         public Payload apply(Command command) {
             return Payload.EMPTY;
@@ -191,6 +192,35 @@ class StatusTest {
         hosts.settle("n2");
         hosts.pass(2000);
         assertThat(set.copies()).isEmpty();
+    }
+
+    @Test
+    void differingReplicasBlockTheMoveAndTheFormerListUndoesIt() {
+        SimulatedHosts hosts = new SimulatedHosts(7, 1);
+        hosts.set =
+                node ->
+                        Shards.builder("s", 1)
+                                .machine(group -> hashing(nodes(1, 3).contains(node) ? 1 : 2));
+        hosts.found(3).add(4, 6);
+        hosts.join(hosts.leader(0).propose(Payload.of(7)));
+        hosts.join(hosts.shards("n1").setHosts(nodes(4, 6)));
+        hosts.pass(20_000);
+
+        assertThat(moves(hosts, "n1")).map(Move::reason).containsExactly(Reason.REFUSED);
+        assertThat(moves(hosts, "n1").get(0).from()).hasSize(3);
+        hosts.move("n1", nodes(1, 3));
+        hosts.await(
+                "the new hosts are empty",
+                () -> nodes(4, 6).stream().allMatch(node -> hosts.held(node).isEmpty()));
+    }
+
+    private static StateMachine hashing(long hash) {
+        return new Bulky() {
+            @Override
+            public OptionalLong stateHash() {
+                return OptionalLong.of(hash);
+            }
+        };
     }
 
     @Test

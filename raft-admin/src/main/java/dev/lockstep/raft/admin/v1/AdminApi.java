@@ -18,6 +18,7 @@ import dev.lockstep.raft.admin.api.LeadershipResult;
 import dev.lockstep.raft.admin.api.MembersRequest;
 import dev.lockstep.raft.admin.api.OptionsInfo;
 import dev.lockstep.raft.admin.api.OptionsRequest;
+import dev.lockstep.raft.admin.api.Promotions;
 import dev.lockstep.raft.admin.api.ResetRequest;
 import dev.lockstep.raft.admin.api.ResourcesInfo;
 import dev.lockstep.raft.admin.api.RevokeLockRequest;
@@ -38,6 +39,7 @@ import dev.lockstep.raft.admin.local.BackupReporter;
 import dev.lockstep.raft.admin.local.FactsCollector;
 import dev.lockstep.raft.admin.local.NodeReporter;
 import dev.lockstep.raft.admin.local.OptionsReport;
+import dev.lockstep.raft.admin.local.PromotionsReport;
 import dev.lockstep.raft.model.LeaderBalance;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.RaftOptions;
@@ -75,6 +77,7 @@ public final class AdminApi implements AutoCloseable {
                     NodeFacts.PATH,
                     Diagnosis.PATH,
                     ShardSets.PATH,
+                    Promotions.PATH,
                     "/v1/coordination",
                     "/v1/locks",
                     "/v1/leases",
@@ -212,6 +215,9 @@ public final class AdminApi implements AutoCloseable {
                                         new ResourcesInfo(
                                                 host.identity().node().toString(),
                                                 host.resources()));
+                        case Promotions.PATH ->
+                                CompletableFuture.completedFuture(
+                                        PromotionsReport.of(host, query.apply("group")));
                         case ShardSets.PATH -> CompletableFuture.completedFuture(shards.sets());
                         case "/v1/locks" -> coordination.locks(query);
                         case "/v1/leases" -> coordination.leases(query);

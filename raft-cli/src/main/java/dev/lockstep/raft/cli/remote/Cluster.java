@@ -7,11 +7,14 @@ import dev.lockstep.raft.admin.api.GroupDetail;
 import dev.lockstep.raft.admin.api.GroupInfo;
 import dev.lockstep.raft.admin.api.GroupPage;
 import dev.lockstep.raft.admin.api.NodeInfo;
+import dev.lockstep.raft.admin.api.Promotions;
 import dev.lockstep.raft.admin.api.ShardSets;
 import dev.lockstep.raft.cli.console.CommandException;
 import dev.lockstep.raft.cli.console.Exit;
 import java.io.IOException;
 import java.net.URI;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -243,6 +246,30 @@ public final class Cluster {
     /** Returns the shard sets of the first endpoint whose response is preferred, or of any. */
     public ShardSets shardSets(Predicate<ShardSets> preferred) {
         return read(ShardSets.PATH, ShardSets.class, preferred);
+    }
+
+    /** Returns the waits in one or all groups that a node leads; none if it is older or down. */
+    public List<Promotions.Wait> promotionWaits(String leader, @Nullable String group) {
+        String query =
+                group == null ? "" : "?group=" + URLEncoder.encode(group, StandardCharsets.UTF_8);
+        try {
+            return get(leader, Promotions.PATH + query, Promotions.class).waits();
+        } catch (CommandException e) {
+            return List.of(); // it only explains; the leader enforces the wait
+        }
+    }
+
+    /** Returns how the comparison of its state keeps a learner from a vote, if it does. */
+    public Optional<Promotions.Wait> comparisonWait(GroupView view, String node) {
+        GroupInfo status = view.detail().status();
+        return view.isVoter(node) || view.peer(node).isEmpty()
+                ? Optional.empty()
+                : promotionWaits(status.node(), status.group()).stream()
+                        .filter(
+                                wait ->
+                                        wait.node().equals(node)
+                                                && !wait.reason().equals("CATCHING_UP"))
+                        .findFirst();
     }
 
     /** Lets later reads fall back to some of these nodes, in case the given endpoints go away. */
