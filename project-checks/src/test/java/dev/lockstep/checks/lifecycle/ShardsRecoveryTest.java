@@ -16,6 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
@@ -126,7 +127,25 @@ class ShardsRecoveryTest {
         setHosts(site, machines, hosts);
     }
 
-    private static void setHosts(Site site, RealMachines machines, List<String> hosts) {
+    /** Each set-up has its own orders, because an order takes many seconds. */
+    @TestFactory
+    List<DynamicTest> recoveryStepsInWrongOrdersEndRepaired() {
+        int orders =
+                Integer.getInteger(
+                        "lockstep.lifecycle.seeds", Boolean.getBoolean("lockstep.long") ? 3 : 1);
+        List<SetUp> setUps = Stream.of(SetUp.values()).filter(SetUp::isSharded).toList();
+        List<DynamicTest> tests = new ArrayList<>();
+        for (int order = 0; order < orders * setUps.size(); order++) {
+            int seed = order + 1;
+            tests.addAll(
+                    Matrix.real(
+                            List.of(setUps.get(order % setUps.size())),
+                            (site, machines) -> new ShuffledRecovery(site, machines, seed).run()));
+        }
+        return tests;
+    }
+
+    static void setHosts(Site site, RealMachines machines, List<String> hosts) {
         // A new host is ready before every other host has connected to it.
         String list = String.join(",", hosts);
         site.eventually(() -> machines.lockstep("shards hosts --dry-run", list).exits(0));

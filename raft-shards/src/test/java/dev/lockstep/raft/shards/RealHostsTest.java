@@ -78,9 +78,6 @@ class RealHostsTest {
         List<CompletableFuture<Void>> ready = new ArrayList<>();
         for (int i = 1; i <= 5; i++) {
             ready.add(start("old", i, Math.max(i, 3)).awaitReady());
-            if (i == 3) { // a host with other peers would halt founders that are not done yet
-                ready.forEach(CompletableFuture::join);
-            }
         }
         ready.forEach(CompletableFuture::join);
 
