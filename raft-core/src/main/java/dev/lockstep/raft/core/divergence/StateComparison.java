@@ -321,9 +321,27 @@ public final class StateComparison {
         return standing == Standing.PENDING && hasNoHash ? Standing.UNCOMPARED : standing;
     }
 
-    /** Returns the index of the latest urgent request, or 0. */
-    public long urgentIndex() {
-        return urgentIndex;
+    /**
+     * Returns what to make of a learner if the missing reports never come: {@code PENDING} unless
+     * it and a cleared voter have hashed the same index, and otherwise whether they differ.
+     */
+    public Standing standingSoFar(ReplicaId learner, long afterIndex) {
+        for (HashRound round : rounds.tailMap(afterIndex, false).descendingMap().values()) {
+            StateHash own = round.of(learner);
+            List<StateHash> cleared = clearedHashes(round).toList();
+            if (own != null && HashRound.hasMachine(own) && !cleared.isEmpty()) {
+                return cleared.stream().allMatch(each -> HashRound.difference(own, each) != null)
+                        ? Standing.DIFFERS
+                        : Standing.UNCOMPARED;
+            }
+        }
+        return Standing.PENDING;
+    }
+
+    private Stream<StateHash> clearedHashes(HashRound round) {
+        return fullVoters()
+                .filter(voter -> round.of(voter) != null && trust(voter, round) == Standing.CLEARED)
+                .map(voter -> round.reportOf(voter).hash());
     }
 
     /** Returns whether this leader has told a replica to halt. */
@@ -380,14 +398,7 @@ public final class StateComparison {
     private boolean isConfirmedLearner(ReplicaId replica, StateHash own, HashRound round) {
         return !configurations.membership().isVoter(replica)
                 && !round.differ(any -> true)
-                && fullVoters()
-                        .anyMatch(
-                                voter -> {
-                                    StateHash hash = round.of(voter);
-                                    return hash != null
-                                            && HashRound.areComparable(own, hash)
-                                            && trust(voter, round) == Standing.CLEARED;
-                                });
+                && clearedHashes(round).anyMatch(each -> HashRound.areComparable(own, each));
     }
 
     /** Compares a replica with the other voters, except those that are known to differ. */

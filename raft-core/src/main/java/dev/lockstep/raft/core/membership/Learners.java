@@ -48,12 +48,18 @@ public final class Learners {
         return gate == null ? PromotionWait.CATCHING_UP : gate.reasonToWait();
     }
 
+    /** Returns the same as {@link #reasonToWait}, for a learner that is to be promoted. */
+    @Nullable PromotionWait request(ReplicaId learner) {
+        tell(learner, PromotionGate::onWanted);
+        return reasonToWait(learner);
+    }
+
     public void onReport(ReplicaId from, long index) {
         gates.forEach(gate -> gate.onReport(from, index));
     }
 
-    public void onAsked(ReplicaId replica) {
-        tell(replica, PromotionGate::onAsked);
+    public void onAsked(ReplicaId replica, long afterIndex) {
+        tell(replica, gate -> gate.onAsked(afterIndex));
     }
 
     public void onHeartbeatReply(ReplicaId replica) {

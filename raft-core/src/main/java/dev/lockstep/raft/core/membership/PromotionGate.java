@@ -27,7 +27,7 @@ final class PromotionGate {
     /** The longest pause with which a replica asks for another comparison. */
     private static final int RETRY_TIMEOUTS = 16;
 
-    /** The wait for the voters' hashes after the learner's own, as for its readiness. */
+    /** The wait for the last voter's hash, as for a replica's readiness. */
     private static final int VOTER_TIMEOUTS = 60;
 
     /** Bounds the wait for a hash that never ends, which looks like a slow one. */
@@ -37,7 +37,12 @@ final class PromotionGate {
     private final Environment env;
     private final Reconfiguration.Leadership leader;
     private final CatchUp catchUp;
+    private boolean isWanted;
     private long reportedIndex;
+
+    /** How long the leader's log has been too full for a comparison. */
+    private long fullNanos;
+
     private Evidence evidence = new Evidence(0);
 
     /** What is known about the learner's current process. */
@@ -50,8 +55,7 @@ final class PromotionGate {
         boolean saysCleared;
         long waitedNanos;
         long askedAtNanos;
-        long hashedAtNanos = Long.MAX_VALUE;
-        long comparableAtNanos;
+        long undecidedNanos;
         long nextRequestNanos;
 
         Evidence(long afterIndex) {
@@ -79,11 +83,23 @@ final class PromotionGate {
             return PromotionWait.CATCHING_UP;
         }
         boolean isNeeded = !isExempt && !learner.replica.isWitness() && leader.comparesLearners();
-        return isNeeded && evidence.result == Standing.PENDING ? PromotionWait.COMPARING : null;
+        boolean isPossible = fullNanos <= RETRY_TIMEOUTS * env.electionTimeoutNanos();
+        return isNeeded && isPossible && evidence.result == Standing.PENDING
+                ? PromotionWait.COMPARING
+                : null;
+    }
+
+    /** Records a request to promote the learner. A mere read replica causes no comparisons. */
+    void onWanted() {
+        isWanted = true;
     }
 
     void onHeartbeat() {
         catchUp.advance();
+        fullNanos = leader.canCompare() ? 0 : fullNanos + env.heartbeatNanos();
+        if (!isWanted) {
+            return;
+        }
         if (reasonToWait() == PromotionWait.COMPARING) {
             review(); // a voter may have failed meanwhile
         }
@@ -101,18 +117,16 @@ final class PromotionGate {
         evidence.waitedNanos += env.heartbeatNanos();
         long waited = evidence.waitedNanos;
         long quiet = waited - evidence.askedAtNanos;
-        if (leader.canCompare()) {
-            evidence.comparableAtNanos = waited;
-        }
-        boolean staysFull = waited - evidence.comparableAtNanos > RETRY_TIMEOUTS * timeout;
-        boolean lacksVoters = waited - evidence.hashedAtNanos > VOTER_TIMEOUTS * timeout;
-        if (staysFull || lacksVoters || waited > MAX_TIMEOUTS * timeout) {
-            evidence.result = Standing.UNCOMPARED;
+        Standing soFar = leader.comparison().standingSoFar(learner.replica, evidence.afterIndex);
+        evidence.undecidedNanos += soFar == Standing.PENDING ? 0 : env.heartbeatNanos();
+        if (evidence.undecidedNanos > VOTER_TIMEOUTS * timeout || waited > MAX_TIMEOUTS * timeout) {
+            evidence.result = soFar == Standing.DIFFERS ? soFar : Standing.UNCOMPARED;
         } else if (quiet > QUIET_TIMEOUTS * timeout
                 && waited >= evidence.nextRequestNanos
                 && leader.canCompare()) {
-            evidence.nextRequestNanos = waited + RETRY_TIMEOUTS * timeout;
-            leader.onCompareUrgently(Long.MAX_VALUE, true);
+            // Versions before 0.7 may miss a request without parts.
+            leader.onCompareUrgently(Long.MAX_VALUE, evidence.nextRequestNanos == 0);
+            evidence.nextRequestNanos = 2 * waited + RETRY_TIMEOUTS * timeout;
         }
     }
 
@@ -120,9 +134,6 @@ final class PromotionGate {
     void onReport(ReplicaId from, long index) {
         if (from.equals(learner.replica)) {
             reportedIndex = Math.max(reportedIndex, index);
-            if (index == leader.comparison().urgentIndex()) {
-                evidence.hashedAtNanos = Math.min(evidence.hashedAtNanos, evidence.waitedNanos);
-            }
         }
         review();
     }
@@ -138,12 +149,19 @@ final class PromotionGate {
     }
 
     /** Records that the learner waits for its standing. */
-    void onAsked() {
+    void onAsked(long afterIndex) {
+        if (afterIndex != evidence.afterIndex) {
+            evidence = new Evidence(afterIndex);
+            review();
+        }
         evidence.hasAsked = true;
         evidence.askedAtNanos = evidence.waitedNanos;
     }
 
     void onHeartbeatReply() {
+        if (evidence.saysCleared && learner.priority() == 0) {
+            onConnected(); // the replica was reopened, or has found a difference
+        }
         // Version 0.6 lowers its priority only once it has received a command.
         evidence.saysCleared = learner.priority() > 0 && catchUp.hasReachedLog();
     }

@@ -131,7 +131,7 @@ public final class Reconfiguration {
                         current.membership(),
                         node -> recentNonMember(node, current.membership()),
                         node -> nonMembers.on(node, current.membership()),
-                        learners::reasonToWait);
+                        learners::request);
         String refusal = begin(id, change, plan);
         if (refusal != null) {
             outbox.add(
@@ -313,11 +313,10 @@ public final class Reconfiguration {
         if (current.joining().isEmpty()) {
             return;
         }
-        ChangePlan plan =
-                new ChangePlan(current, node -> null, node -> null, learners::reasonToWait);
+        ChangePlan plan = new ChangePlan(current, node -> null, node -> null, learners::request);
         boolean any = false;
         for (ReplicaId joiner : current.joining()) {
-            if (learners.reasonToWait(joiner) == null && plan.mayVote(joiner)) {
+            if (learners.request(joiner) == null && plan.mayVote(joiner)) {
                 plan.promote(joiner);
                 any = true;
             }

@@ -597,7 +597,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
 
     /** Returns what the comparisons after an index say about a replica that has just opened. */
     public Standing standing(ReplicaId replica, long afterIndex) {
-        reconfiguration.learners.onAsked(replica);
+        reconfiguration.learners.onAsked(replica, afterIndex);
         Standing standing = comparison().standing(replica, afterIndex);
         return standing == Standing.PENDING && !canCompare() ? Standing.UNCOMPARED : standing;
     }

@@ -257,7 +257,11 @@ public final class ReplicaComparison {
             boolean hasParts = hashing(StateHashing::mayHaveParts);
             long lastIndex = core.lastIndex();
             driver.step(new Event.CompareUrgently(request.afterIndex(), hasParts));
-            if (request.retry() && core.lastIndex() == lastIndex) {
+            // Retries would displace the comparison for which a fast learner waits.
+            boolean isEarly =
+                    hashing(StateHashing::isRunning)
+                            && core.promotionWaits().containsKey(replica.node());
+            if (request.retry() && !isEarly && core.lastIndex() == lastIndex) {
                 // Versions before 0.7 may miss a comparison without parts, because they wait for
                 // their budget. Parts come second, because they can exhaust the heap of 0.6.
                 boolean mayOmitParts = hasParts && !hasEarlierVersion();

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A new replica votes only after its comparison, and never waits for one that cannot come. */
 @Tag("simulation")
@@ -266,17 +267,29 @@ class PromotionSimulationTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, 600", "false, 60"})
-    void hashThatNeverEndsDelaysThePromotionForABoundedTime(boolean onLearner, int seconds) {
+    @ValueSource(booleans = {true, false})
+    void hashThatNeverEndsDelaysThePromotionForABoundedTime(boolean onLearner) {
         start(1, 1);
         hashMillis = onLearner ? 10_000_000 : 0;
         machines.get(0).costMillis = onLearner ? 0 : 10_000_000;
         String node = addVoter();
 
-        pass(59_000);
+        pass(599_000);
         assertThat(waitOf(node)).isEqualTo(PromotionWait.COMPARING);
-        pass((seconds - 59) * 1_000L);
-        assertThat(votesWithin(node, 2_000)).isTrue();
+        assertThat(votesWithin(node, 3_000)).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 10000000", "100000, 100000"})
+    void slowVotersDoNotLetAFaultyReplicaPass(long first, long second) {
+        start(2, 1);
+        machines.get(0).costMillis = first;
+        machines.get(1).costMillis = second;
+        misreadsSnapshots = true;
+        String node = addVoter();
+
+        assertThat(votesWithin(node, 105_000)).isFalse();
+        assertThat(waitOf(node)).isEqualTo(PromotionWait.DIFFERS);
     }
 
     @ParameterizedTest
@@ -295,16 +308,24 @@ class PromotionSimulationTest {
         assertThat(votesWithin(node, millis)).isTrue();
     }
 
-    @Test
-    void standbyIsComparedAgainAfterARestart() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void standbyIsComparedAgainWhenItReopens(boolean restarts) {
         start(3, 1);
         String node = cluster.add();
         change(MembershipChange.builder().addLearner(node));
         pass(3_000);
-        cluster.stop(node);
         misreadsSnapshots = true;
         hashMillis = 2_000;
-        cluster.start(node);
+        if (restarts) {
+            cluster.stop(node);
+            cluster.start(node);
+        } else {
+            RaftGroup replica = group.on(node);
+            replica.close();
+            replica.stopped().join();
+            cluster.host(node).open("g", new Counter());
+        }
         pass(500);
 
         assertThatThrownBy(() -> change(MembershipChange.builder().promote(node)))
