@@ -195,7 +195,7 @@ safe_to_stop() {
     if [ "$target_unready" = 0 ] || [ -z "$peer" ]; then
         lockstep "$target" "$target_uid" "$@" status --safe-to-stop "$target"
     elif ! lockstep "$peer" "$peer_uid" "$@" status --safe-to-stop "$target"; then
-        # No node vouches for one that it cannot ask, which may have other groups. The chart's nodes all have the same.
+        # No node vouches for one that it cannot ask, which may have other groups. Other pods share each of them.
         case $verdict in *"$target is not safe to stop: no known group needs it"*) ;; *) return 1 ;; esac
     fi
 }

@@ -4,6 +4,7 @@ set -euo pipefail
 : "${STATE:?use deploy/tour/run}"
 source deploy/tour/writer.sh
 source deploy/tour/secrets.sh
+source deploy/tour/shards.sh
 chart=deploy/helm/lockstep
 release=kv
 export POLL_SECONDS=1 ATTEMPTS=120
@@ -118,26 +119,15 @@ back_up() {
     mv "$ledger.before" "$ledger"
 }
 
-set_data_aside() {
-    local pod
-    for pod; do
-        # shellcheck disable=SC2016 # the pod's shell expands it
-        kubectl exec "$pod" -- sh -c 'test -z "$LOCKSTEP_NODE"'
-        # shellcheck disable=SC2016
-        kubectl exec "$pod" -- sh -c 'test ! -e /data/raft || mv /data/raft /data/old-$(date +%s)'
-    done
+restore_volumes() {
+    deploy/kubernetes/restore.sh --release "$release" "$@" >/dev/null
 }
 
-# Restores the backup on idle pods. Arguments: CLUSTER VOTERS [WITNESS]
-restore_volumes() {
-    local pod
-    # shellcheck disable=SC2086 # several pods
-    set_data_aside ${2//,/ } ${3:-}
-    for pod in ${2//,/ }; do
-        kubectl exec -i "$pod" -- sh -c 'cat > /data/kv.backup' <"$STATE/kv.backup"
-        kubectl exec "$pod" -- lockstep storage restore /data/kv.backup --into /data/raft \
-            --cluster "$1" --node "$pod" --voters "$2" --yes >/dev/null
-    done
+shrink_to_three() {
+    deploy/kubernetes/retire.sh kv-3 kv-4
+    upgrade --set 'replicas=3,removedMembers={kv-3,kv-4}'
+    kubectl delete pvc {data,backups}-kv-{3,4} --ignore-not-found --wait=false
+    roll_out
 }
 
 stop_pods() {
@@ -147,7 +137,7 @@ stop_pods() {
 restore_release() {
     stop_pods
     upgrade --set restore.enabled=true --wait
-    restore_volumes "$@"
+    restore_volumes "$STATE/kv.backup" --cluster "$1"
     stop_pods
     upgrade --set restore.enabled=false --set "cluster=$1"
 }
@@ -162,7 +152,7 @@ check_restored() {
 step_image() {
     [ -f examples/kv/target/lockstep.jar ] || fail "build first: mvn -q -Dquick -DskipTests -pl examples/kv -am package"
     export DOCKER_BUILDKIT=0
-    raft-harness/src/main/resources/dev/lockstep/raft/harness/docker/rootfs.sh jre sleep mv date rm | docker import - base
+    raft-harness/src/main/resources/dev/lockstep/raft/harness/docker/rootfs.sh jre sleep mv rm tar | docker import - base
     printf 'FROM base\nENTRYPOINT ["sleep", "infinity"]' | docker build -q -t pause:local -
     docker build -q --network host --build-arg BASE=base -t lockstep-kv:local -t lockstep-kv:next examples/kv
     docker save pause:local lockstep-kv:local lockstep-kv:next | ctr -n k8s.io images import -
@@ -250,14 +240,7 @@ step_grow() {
 step_shrink() {
     start_writer
     [[ $(upgrade --set replicas=3 2>&1) == *"members remove"* ]] || fail "the chart did not refuse to stop two members"
-    lockstep drain kv-3
-    lockstep drain kv-4
-    await_pods condition=Ready=false kv-3 kv-4
-    lockstep members remove kv-4 --all-groups
-    lockstep members remove kv-3 --all-groups
-    upgrade --set 'replicas=3,removedMembers={kv-3,kv-4}'
-    kubectl delete pvc {data,backups}-kv-{3,4} --ignore-not-found --wait=false
-    roll_out
+    shrink_to_three
     expect_members kv-{0..2}
     expect_on_all_pods '.spec.containers[0].env[?(@.name=="LOCKSTEP_PEERS")].value' \
         kv-0=kv-0.kv-peers:7100,kv-1=kv-1.kv-peers:7100,kv-2=kv-2.kv-peers:7100
@@ -271,7 +254,7 @@ step_restore() {
     # shellcheck disable=SC2016 # the pod's shell expands it
     await kubectl exec kv-0 -- sh -c 'set -- /backups/kv@kv-0/*/kv.backup && lockstep storage verify "$1"'
     back_up 3
-    restore_release kv-restored kv-0,kv-1,kv-2
+    restore_release kv-restored
     ready kv-{0..2}
     check_restored 3
 }
@@ -292,7 +275,7 @@ step_mistakes() {
 
     stop_pods
     upgrade --set restore.enabled=true --wait
-    set_data_aside kv-{0..2}
+    ! restore_volumes deploy/tour/values.yaml --cluster kv-empty || fail "a file that is no backup was restored"
     stop_pods
     upgrade --set restore.enabled=false,cluster=kv-empty
     started kv-1 kv-2
@@ -302,7 +285,7 @@ step_mistakes() {
 
     stop_pods
     upgrade --set restore.enabled=true --wait
-    restore_volumes kv-restored kv-0,kv-1,kv-2
+    restore_volumes "$STATE/kv.backup" --cluster kv-restored
     stop_pods
     upgrade --set restore.enabled=false
     await logs_have kv-0 kv-restored
@@ -381,7 +364,7 @@ step_witness() {
     expect_on_all_pods '.spec.containers[0].image' lockstep-kv:next
 
     back_up 2
-    restore_release pair-restored pair-0,pair-1 pair-witness-0
+    restore_release pair-restored
     ready pair-{0,1}
     started pair-witness-0
     lockstep members add pair-witness-0 --witness --all-groups
@@ -415,11 +398,11 @@ step_manifest() {
     stop_pods
     apply_manifest restore.yaml
     kubectl rollout status statefulset/kv --timeout 3m
-    restore_volumes kv-restored kv-0,kv-1,kv-2
+    restore_volumes "$STATE/kv.backup" --cluster kv-restored
     stop_pods
     apply_manifest kv.yaml kv-restored
     ready kv-{0..2}
     check_restored 3
 }
 
-"step_$1"
+"step_${1//-/_}"

@@ -11,9 +11,13 @@ image:
 replicas: 3 # without the witness
 cluster: "" # default: as installed, at first the objects' name
 founders: [] # default: as installed, at first all nodes
-removedMembers: [] # the nodes that an upgrade may stop, after `lockstep members remove`
+removedMembers: [] # the nodes that an upgrade may stop, after retire.sh
 removedSecurity: [] # what an upgrade may turn off: password, tls or service.tlsSecret
 config: {} # further configuration keys, such as election-timeout: 2s
+shards: # for a custom application that runs a shard set
+  enabled: false # configures the port for calls by key, and refuses to stop a node before retire.sh has moved its shards
+  port: 7200
+  clients: [] # admitted to that port besides the nodes
 
 storage:
   size: 10Gi # 4 GiB plus six times the state

@@ -19,8 +19,8 @@
   {{- with $env.LOCKSTEP_PEERS }}
     {{- range regexReplaceAll "=[^,]*| " . "" | splitList "," }}
       {{- if not (or (has . $nodes) (has . (default list $v.removedMembers))) }}
-        {{- fail (printf (cat "This upgrade stops %s, which the quorum may need. Run `lockstep members remove %s"
-              "--all-groups` first, and then list it in removedMembers.") . .) }}
+        {{- fail (printf (cat "This upgrade stops %s, which the quorum may need. Run deploy/kubernetes/retire.sh first,"
+              "and then list it in removedMembers. Without shards, `lockstep members remove %s --all-groups` suffices.") . .) }}
       {{- end }}
     {{- end }}
     {{- if ne (empty $env.LOCKSTEP_TLS_CERTIFICATE) (empty (include "lockstep.tlsSecret" $)) }}
@@ -33,6 +33,8 @@
         {{- fail (printf (cat "The volumes belong to the nodes %s, but these values omit %s. Set replicas and"
               "witness.enabled as before. If you have deleted the volumes, delete the ConfigMap %s-identity too.")
               $installed.nodes . $name) }}
+      {{- else if and (not (has . $nodes)) (or $installed.shards (include "lockstep.shardsPort" $)) }}
+        {{- include "lockstep.checkRetired" (dict "node" . "name" $name "namespace" $.Release.Namespace) }}
       {{- end }}
     {{- end }}
   {{- end }}
@@ -58,6 +60,20 @@
     {{- fail (printf (cat "These values turn off %s, which protects the installed cluster. Set it as before, or upgrade"
           "with --reset-then-reuse-values. To turn it off, list it in removedSecurity.") .) }}
   {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* `members remove` leaves shards in place. A retired pod is drained, so one that is ready has returned to service. */}}
+{{- define "lockstep.checkRetired" }}
+{{- $pod := lookup "v1" "Pod" .namespace .node }}
+{{- $retired := dig "metadata" "annotations" "lockstep.dev/retired" "" $pod }}
+{{- range dig "status" "conditions" list $pod }}
+  {{- if and (eq .type "Ready") (eq .status "True") }}{{ $retired = "" }}{{ end }}
+{{- end }}
+{{- if and $pod (not $retired) }}
+  {{- fail (printf (cat "This upgrade stops %s, which may hold shards. Keep its volumes, and first run"
+        "`deploy/kubernetes/retire.sh --release %s --namespace %s POD...` with all pods that leave.")
+        .node .name .namespace) }}
 {{- end }}
 {{- end }}
 

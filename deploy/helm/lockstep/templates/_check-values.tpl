@@ -51,6 +51,13 @@
     {{- fail "Your service cannot run as the witness. Set witness.image to an image of the KV server." }}
   {{- end }}
 {{- end }}
+{{- with include "lockstep.shardsPort" . }}
+  {{- if or (ne $v.application "custom") $v.witness.enabled }}
+    {{- fail "shards.enabled needs application=custom, and excludes a witness." }}
+  {{- else if has (int .) (list 7100 (int $v.service.port) (int $v.admin.port)) }}
+    {{- fail "shards.port must differ from service.port, admin.port and the Raft port 7100." }}
+  {{- end }}
+{{- end }}
 {{- if and $v.alerts.enabled (not $v.podMonitor.enabled) }}
   {{- fail "alerts.enabled needs podMonitor.enabled, whose labels the rules select." }}
 {{- end }}
@@ -59,15 +66,14 @@
 {{- end }}
 
 {{- /* Configuration keys ignore letter case and separators. */}}
-{{- $keys := keys (default dict $v.config) }}
 {{- range $v.env }}
   {{- if eq .name "JAVA_TOOL_OPTIONS" }}{{ fail "env cannot set JAVA_TOOL_OPTIONS. Use javaOptions." }}{{ end }}
-  {{- if hasPrefix "LOCKSTEP_" (upper .name) }}{{ $keys = append $keys .name }}{{ end }}
 {{- end }}
 {{- $managed := print "^(node|cluster|peers|founders|witnesses|data|storagedirectory|backup(directory|interval|keep)"
       "|(transport)?plaintext|transportbindaddress|(redis)?tls(certificate|key|trusted)|(redis|http)port"
-      "|requirepass(file)?|admin(listen|advertise|token|tokenfile))$" }}
-{{- range $keys }}
+      "|requirepass(file)?|admin(listen|advertise|token|tokenfile)"
+      (and (include "lockstep.shardsPort" .) "|clientserver(listen|advertise)") ")$" }}
+{{- range include "lockstep.ownKeys" . | splitList "," }}
   {{- $key := regexReplaceAll "[._-]" (lower .) "" | trimPrefix "lockstep" }}
   {{- if regexMatch $managed $key }}
     {{- fail (printf "config and env cannot set %s, which the chart derives from other values. See its README." .) }}

@@ -65,7 +65,18 @@ matchLabels:
 {{ eq .Values.application "kv" | ternary "redis" "client" }}
 {{- end }}
 
-{{/* The next two are empty if the feature is off. */}}
+{{/* The configuration keys that config and env set, as written and separated by commas. */}}
+{{- define "lockstep.ownKeys" -}}
+{{- $keys := keys (default dict .Values.config) }}
+{{- range .Values.env }}{{ if hasPrefix "LOCKSTEP_" (upper .name) }}{{ $keys = append $keys .name }}{{ end }}{{ end }}
+{{- join "," $keys }}
+{{- end }}
+
+{{/* The next three are empty if the feature is off. With --reuse-values, shards may lack its defaults. */}}
+{{- define "lockstep.shardsPort" -}}
+{{ with .Values.shards }}{{ if .enabled }}{{ default 7200 .port }}{{ end }}{{ end }}
+{{- end }}
+
 {{- define "lockstep.tlsSecret" -}}
 {{ with .Values.tls }}{{ if .certManager.issuerRef }}{{ include "lockstep.baseName" $ }}-tls
 {{- else }}{{ .existingSecret }}{{ end }}{{ end }}

@@ -62,6 +62,18 @@
 - name: LOCKSTEP_{{ if ne $v.application "kv" }}TRANSPORT_{{ end }}PLAINTEXT # relies on the NetworkPolicy
   value: "true"
 {{- end }}
+{{- with include "lockstep.shardsPort" . }}
+- name: LOCKSTEP_CLIENT_SERVER_LISTEN
+  value: 0.0.0.0:{{ . }}
+- name: LOCKSTEP_CLIENT_SERVER_ADVERTISE
+  value: $(LOCKSTEP_NODE).{{ $.name }}-peers:{{ . }}
+{{- if not (or $.secrets.tls (regexMatch "(?i)client.?(server.?)?(tls|plaintext)" (include "lockstep.ownKeys" $))) }}
+- name: LOCKSTEP_CLIENT_SERVER_PLAINTEXT # relies on the NetworkPolicy
+  value: "true"
+- name: LOCKSTEP_CLIENT_PLAINTEXT
+  value: "true"
+{{- end }}
+{{- end }}
 {{- if .secrets.password }}
 - name: LOCKSTEP_REQUIREPASS_FILE
   value: /etc/lockstep-password/password

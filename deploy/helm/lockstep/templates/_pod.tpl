@@ -86,6 +86,9 @@ ports:
   - {name: {{ include "lockstep.clientPort" . }}, containerPort: {{ .Values.service.port }}}
   {{- end }}
   - {name: raft, containerPort: 7100}
+  {{- with include "lockstep.shardsPort" . }}
+  - {name: shards, containerPort: {{ . }}}
+  {{- end }}
   - {name: admin, containerPort: {{ .Values.admin.port }}}
 startupProbe: # the port opens after log recovery; allow ten minutes
   httpGet: {path: /live, port: admin}

@@ -11,6 +11,9 @@ data:
   security: {{ include "lockstep.security" . | quote }}
   restoring: {{ ternary "true" "" .Values.restore.enabled | quote }}
   nameUnconfirmed: {{ include "lockstep.nameUnconfirmed" . | quote }}
+  {{- if include "lockstep.shardsPort" . }}
+  shards: "true"
+  {{- end }}
   chart: {{ quote .Chart.Name }}
 {{- with .Values.fullnameOverride }}
 ---

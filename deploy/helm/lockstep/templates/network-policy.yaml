@@ -14,6 +14,17 @@ spec:
     - ports: [{port: {{ include "lockstep.clientPort" . }}}, {port: admin}]
       from:
         - podSelector: {} # this namespace
+    {{- if eq .Values.application "custom" }}
+    # Nodes call each other's shards, on a port that the service's image may choose.
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: lockstep-{{ include "lockstep.baseName" . }}
+    {{- end }}
+    {{- with and (include "lockstep.shardsPort" .) .Values.shards }}{{ with .clients }}
+    - ports: [{port: shards}]
+      from: {{- toYaml . | nindent 8 }}
+    {{- end }}{{ end }}
     {{- with .Values.networkPolicy.clients }}
     - ports: [{port: {{ include "lockstep.clientPort" $ }}}]
       from: {{- toYaml . | nindent 8 }}

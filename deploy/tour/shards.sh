@@ -1,0 +1,104 @@
+# shellcheck shell=bash
+# Sourced by steps.sh: the steps for a sharded RocksDB service. The first needs only the step image.
+
+# Builds ShardedService.java into an image, and installs it on three pods.
+step_shards() {
+    local context=$STATE/sharded
+    [ -d examples/guide/target/lib ] || fail "build first: mvn -q -Dquick -DskipTests -pl examples/kv,examples/guide -am package"
+    mkdir -p "$context"
+    cp examples/guide/target/lib/{raft-shards,raft-rocksdb,rocksdbjni}-*.jar "$context"
+    "${JAVA_HOME:+$JAVA_HOME/bin/}javac" -cp "$context/*:examples/kv/target/lib/*" -d "$context" deploy/tour/ShardedService.java
+    cat >"$context/Dockerfile" <<END
+FROM base
+COPY --from=lockstep-kv:local /opt/kv /opt/kv
+COPY --from=lockstep-kv:local /opt/lockstep /opt/lockstep
+COPY --from=lockstep-kv:local /usr/local/bin /usr/local/bin
+COPY --chown=0:10001 . /opt/service
+ENTRYPOINT ["java", "-cp", "/opt/service:/opt/service/*:/opt/kv/*:/opt/kv/lib/*", "ShardedService"]
+END
+    DOCKER_BUILDKIT=0 docker build -q -t sharded:local "$context"
+    docker save sharded:local | ctr -n k8s.io images import -
+
+    uninstall
+    helm install kv "$chart" -f deploy/tour/values.yaml --set application=custom,image.repository=sharded \
+        --set shards.enabled=true,password.generate=false,backups.interval=20s >/dev/null
+    ready kv-{0..2}
+    start_writer
+    expect_shards_on kv-{0..2}
+    check_writes 3
+}
+
+expect_shards_on() {
+    local hosts
+    hosts=$(lockstep shards status --json | jq -r '[.sets[0].shards[].voters[]] | unique | join(" ")')
+    [ "$hosts" = "$*" ] || fail "the shards are on $hosts, not $*"
+}
+
+# Grows from three pods to five, with a rollout.
+step_shards_grow() {
+    start_writer
+    upgrade --set replicas=5 --set-json 'removedMembers=[]'
+    started kv-3 kv-4
+    lockstep members add kv-3 --all-groups
+    lockstep members add kv-4 --all-groups
+    ready kv-3 kv-4
+    lockstep shards hosts kv-0,kv-1,kv-2,kv-3,kv-4
+    roll_out
+    expect_shards_on kv-{0..4}
+    check_writes 5
+}
+
+# Replaces a deleted data volume.
+step_shards_volume() {
+    start_writer
+    kubectl delete pvc data-kv-1 --wait=false
+    kubectl delete pod kv-1
+    started kv-1
+    lockstep members replace kv-1 --all-groups
+    lockstep shards hosts kv-0,kv-1,kv-2,kv-3,kv-4
+    ready kv-1
+    check_writes 5
+}
+
+# Copies out a pod's latest complete set, if that was started after a time. Arguments: POD TIME
+fetch_set() {
+    local latest
+    latest=$(kubectl exec "$1" -- ls "/backups/kv@$1" | grep 'Z$' | sort -n | tail -n 1)
+    [[ $(tr -dc 0-9 <<<"${latest#*-}") > $2 ]] && kubectl cp "$1:/backups/kv@$1/$latest" "$STATE/sets/$1"
+}
+
+# Restores the scheduled sets of five pods, none of which has every shard, on volumes that hold the old stores.
+step_shards_restore() {
+    local pod time
+    start_writer
+    cp "$ledger" "$ledger.before"
+    time=$(date -u -d '1 second' +%Y%m%d%H%M%S)
+    rm -rf "$STATE/sets"
+    for pod in kv-{0..4}; do await fetch_set "$pod" "$time"; done
+    await redis "$service" -e set after-backup 1
+    check_writes 5
+    mv "$ledger.before" "$ledger"
+
+    ! restore_volumes "$STATE"/sets/* --cluster kv-restored || fail "the volumes of running servers were restored"
+    stop_pods
+    upgrade --set restore.enabled=true --wait
+    restore_volumes "$STATE"/sets/* --cluster kv-restored --keep-voters
+    stop_pods
+    upgrade --set restore.enabled=false,cluster=kv-restored
+    ready kv-{0..4}
+    lockstep shards hosts kv-0,kv-1,kv-2,kv-3,kv-4
+    check_restored 5
+}
+
+# Shrinks from five pods to three, after three attempts that would have cost shards their quorum.
+step_shards_shrink() {
+    start_writer
+    [[ $(upgrade --set 'replicas=3,removedMembers={kv-3,kv-4}' 2>&1) == *retire.sh* ]] ||
+        fail "the chart did not refuse to stop hosts of shards"
+    ! deploy/kubernetes/retire.sh kv-2 kv-3 || fail "pods that would keep running were retired"
+    ! deploy/kubernetes/retire.sh kv-2 kv-3 kv-4 || fail "fewer hosts than replicas remain"
+    shrink_to_three
+    expect_shards_on kv-{0..2}
+    lockstep status --wait
+    check_writes 3
+}
