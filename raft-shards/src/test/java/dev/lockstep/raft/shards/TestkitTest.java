@@ -81,6 +81,17 @@ class TestkitTest {
     }
 
     @RaftClusterTest(nodes = 3, simulated = true)
+    void hostIsReadyWhileADeployAddsTheSet(RaftCluster cluster) throws IOException {
+        RaftHost host = cluster.host("n1");
+        cluster.nodes().forEach(node -> cluster.host(node).open("earlier", new Tally()));
+        Shards shards = Shards.builder("tally", 3).machine(group -> new Tally()).start(host);
+        cluster.pass(Duration.ofSeconds(30));
+
+        assertThat(shards.awaitReady()).isNotDone();
+        assertThat(host.health().isReady()).as("%s", host.health()).isTrue();
+    }
+
+    @RaftClusterTest(nodes = 3, simulated = true)
     void hostThatIsCutOffStillBecomesUnready(RaftCluster cluster) throws IOException {
         Shards.Builder builder = Shards.builder("tally", 3).machine(group -> new Tally());
         for (String node : cluster.nodes()) {
