@@ -270,4 +270,14 @@ final class OpenGroup implements RaftGroup {
     public void close() {
         failStop.run(handle::close);
     }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof OpenGroup group && group.handle.equals(handle);
+    }
+
+    @Override
+    public int hashCode() {
+        return handle.hashCode();
+    }
 }

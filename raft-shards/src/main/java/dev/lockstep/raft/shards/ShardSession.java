@@ -76,7 +76,7 @@ public final class ShardSession<C, R> implements AutoCloseable {
             }
             if (last == null || hasEnded(last)) {
                 close();
-                last = opener.apply(shards.shard(shard));
+                last = opener.apply(MovableSession.opener(() -> shards.shard(shard)));
             }
             CompletableFuture<TypedSession<C, R>> turn = last;
             if (turn.isDone() && !turn.isCompletedExceptionally()) {

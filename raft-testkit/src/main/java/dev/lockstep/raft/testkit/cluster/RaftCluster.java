@@ -198,7 +198,8 @@ public final class RaftCluster implements AutoCloseable {
     /**
      * Returns a running replica of a group that the application has opened itself: the leader if
      * there is one. As {@code cluster::client}, it stands in for a remote client, as for a shard
-     * set. Unlike a remote client's, its calls and sessions fail if that replica closes.
+     * set. Unlike a remote client's, its calls and sessions fail if that replica closes. A {@code
+     * ShardSession} continues on another replica.
      *
      * @throws NotDone if no running node has the group open
      * @since 0.6

@@ -42,7 +42,7 @@ final class SimulatedCalls implements InvocationHandler {
     public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] args)
             throws Throwable {
         if (method.getDeclaringClass() == Object.class) {
-            return args == null ? method.invoke(target) : proxy == args[0]; // only equals has one
+            return args == null ? method.invoke(target) : hasTarget(args[0]); // equals
         }
         if (proxy instanceof GroupClient && method.getName().equals("subscribe")) {
             return subscribe(proxy, Objects.requireNonNull(args));
@@ -81,6 +81,14 @@ final class SimulatedCalls implements InvocationHandler {
         } finally {
             thread.leave();
         }
+    }
+
+    /** Two handles of one replica are equal, as on a real host. */
+    private boolean hasTarget(@Nullable Object other) {
+        return other != null
+                && Proxy.isProxyClass(other.getClass())
+                && Proxy.getInvocationHandler(other) instanceof SimulatedCalls calls
+                && calls.target.equals(target);
     }
 
     /** Runs the subscriber inside the simulation, unless the caller has chosen an executor. */
