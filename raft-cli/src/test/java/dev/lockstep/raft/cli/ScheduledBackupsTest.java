@@ -11,10 +11,13 @@ import dev.lockstep.raft.cli.CounterCluster.Counter;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.Backup;
 import dev.lockstep.raft.node.BackupSet;
+import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Directories;
@@ -237,6 +240,62 @@ class ScheduledBackupsTest {
         SOON.until(() -> status().lastFailure() != null);
         assertThat(status().lastGoodSet()).isEqualTo(good);
         assertThat(status().age()).isEqualTo(INTERVAL);
+    }
+
+    @Test
+    void replicaThatArrivesOrHasLeftIsNamedAsAnotherHostsGroup() throws IOException {
+        RaftGroup voter = startBesideVoterOfB();
+        assertLacksB(nextSet());
+
+        addLearner(voter);
+        voter.changeMembers(MembershipChange.builder().remove("n1").build()).join();
+        SOON.until(host.group("b")::isRemoved);
+        assertLacksB(nextSet());
+    }
+
+    @Test
+    void learnerWhoseVotersAreGoneFailsTheSet() throws IOException {
+        RaftGroup voter = startBesideVoterOfB();
+        addLearner(voter);
+        Path good = status().lastGoodSet();
+        voter.close();
+        voter.stopped().join();
+        nanos.addAndGet(INTERVAL.toNanos());
+        SOON.until(() -> status().lastFailure() != null);
+        assertThat(status().lastGoodSet()).isEqualTo(good);
+    }
+
+    private RaftGroup startBesideVoterOfB() throws IOException {
+        RaftOptions options =
+                RaftOptions.defaults().with().proposalTimeout(Duration.ofSeconds(3)).build();
+        cluster = new CounterCluster("c", options, List.of("n1", "n2"));
+        cluster.start("n2", directory.resolve("n2")).open("a", new Counter());
+        start("n1", "a");
+        List<NodeId> voters = List.of(NodeId.of("n2"));
+        RaftGroup voter = cluster.host("n2").open("b", voters, new Counter());
+        RaftGroup arriving = host.open("b", voters, new Counter());
+        SOON.until(() -> arriving.members() != null);
+        return voter;
+    }
+
+    private void addLearner(RaftGroup voter) {
+        SOON.ignoreExceptions()
+                .until(
+                        () ->
+                                voter.members().membership().on(NodeId.of("n1")) != null
+                                        || voter.changeMembers(
+                                                        MembershipChange.builder()
+                                                                .addLearner("n1")
+                                                                .build())
+                                                .join()
+                                                .committed());
+        SOON.until(() -> BackupSet.verify(nextSet()).size() == 2);
+    }
+
+    private static void assertLacksB(Path set) throws IOException {
+        assertThat(BackupSet.verify(set)).hasSize(1);
+        assertThat(Files.readString(set.resolve("backup-set.manifest")))
+                .containsPattern("group b is not in this set.* n2");
     }
 
     @Test

@@ -215,7 +215,8 @@ final class BackupScheduler {
 
     private SetWriter.Result write(StoredSet set) throws IOException, InterruptedException {
         try {
-            return new SetWriter(host, policy, failure -> lastFailure = failure).write(set.path());
+            return new SetWriter(host, policy, savedGroups(), failure -> lastFailure = failure)
+                    .write(set.path());
         } catch (DiskFullException e) {
             throw new IOException(e.getMessage() + " " + spaceRemedy(), e);
         } catch (IOException e) {

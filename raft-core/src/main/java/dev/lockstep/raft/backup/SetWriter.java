@@ -1,6 +1,7 @@
 package dev.lockstep.raft.backup;
 
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.node.Backup;
 import dev.lockstep.raft.node.BackupSet;
@@ -37,6 +38,8 @@ final class SetWriter {
     private final RaftHost host;
     private final BackupPolicy policy;
     private final Consumer<String> onFailure;
+    private final ClusterGroups cluster;
+    private final MovingReplicas moving;
     private final Deque<Request> inFlight = new ArrayDeque<>();
     private final Map<GroupId, UUID> saved = new HashMap<>();
     private @Nullable String firstFailure;
@@ -47,16 +50,22 @@ final class SetWriter {
     private record Request(RaftGroup group, CompletableFuture<Backup> backup) {}
 
     /** Reports the first failed group at once: without a quorum, a whole run can take long. */
-    SetWriter(RaftHost host, BackupPolicy policy, Consumer<String> onFailure) {
+    SetWriter(
+            RaftHost host,
+            BackupPolicy policy,
+            Set<GroupId> savedBefore,
+            Consumer<String> onFailure)
+            throws InterruptedException {
         this.host = host;
         this.policy = policy;
         this.onFailure = onFailure;
+        // Asked first, so that a group that is created during the run does not count as lacking.
+        cluster = host.clusterGroups();
+        moving = new MovingReplicas(host, cluster, savedBefore);
     }
 
     /** Writes the set, and continues after a group that cannot supply a backup. */
     Result write(Path directory) throws IOException, InterruptedException {
-        // Asked first, so that a group that is created during the run does not count as lacking.
-        ClusterGroups cluster = host.clusterGroups();
         Set<GroupId> groups = new HashSet<>();
         // Listed before and after the open ones, because a group may open or close in between.
         host.unopened().forEach(replica -> groups.add(replica.group()));
@@ -83,10 +92,11 @@ final class SetWriter {
             if (saved.isEmpty()) {
                 return new Result(
                         saved,
-                        "this host has no group with state to save. If it is a witness or a"
+                        "this host has no group with state to save, or its replicas are still"
+                                + " arriving. If it is a witness or a"
                                 + " standby, schedule backups on the other hosts only");
             }
-            set.complete(whatIsLacking(cluster));
+            set.complete(whatIsLacking());
             return new Result(saved, null);
         } finally {
             inFlight.forEach(request -> abandon(request.backup()));
@@ -94,13 +104,16 @@ final class SetWriter {
     }
 
     /** Names the groups that only other hosts can save, and the hosts that may have more. */
-    private List<String> whatIsLacking(ClusterGroups cluster) {
+    private List<String> whatIsLacking() {
         List<String> warnings = new ArrayList<>();
         cluster.hosts()
                 .forEach(
                         (group, nodes) -> {
                             if (!saved.containsKey(group) && !policy.except().contains(group)) {
-                                warnings.add(BackupManifest.lacksWarning(group, nodes));
+                                List<NodeId> others = moving.otherHosts(group);
+                                warnings.add(
+                                        BackupManifest.lacksWarning(
+                                                group, others.isEmpty() ? nodes : others));
                             }
                         });
         if (!cluster.silent().isEmpty()) {
@@ -115,9 +128,9 @@ final class SetWriter {
     private void request(BackupSet set, GroupId id) {
         RaftGroup group = host.group(id.name());
         if (group == null) {
-            failed(id, "it is closed. Open it, remove it, or list it in backup.except");
-        } else if (group.isPending()) {
-            set.leaveOut(id); // it has no data yet
+            failed(set, id, "it is closed. Open it, remove it, or list it in backup.except");
+        } else if (group.isPending() || moving.includes(id)) {
+            set.leaveOut(id);
         } else {
             inFlight.add(new Request(group, group.backup()));
         }
@@ -134,17 +147,19 @@ final class SetWriter {
                     && refusal.reason() == NotDone.Reason.WITNESS) {
                 set.leaveOut(id);
             } else {
-                failed(id, String.valueOf(e.getCause()));
+                failed(set, id, String.valueOf(e.getCause()));
             }
         } catch (TimeoutException e) {
             abandon(request.backup());
-            failed(id, "its snapshot took more than " + SNAPSHOT_TIMEOUT_HOURS + " hours");
+            failed(set, id, "its snapshot took more than " + SNAPSHOT_TIMEOUT_HOURS + " hours");
         }
         inFlight.remove();
     }
 
-    private void failed(GroupId group, String reason) {
-        if (firstFailure == null) {
+    private void failed(BackupSet set, GroupId group, String reason) {
+        if (moving.includes(group)) { // it has left since the set was started
+            set.leaveOut(group);
+        } else if (firstFailure == null) {
             firstFailure = "group " + group + ": " + reason;
             onFailure.accept(firstFailure);
         }
