@@ -20,6 +20,7 @@ import dev.lockstep.raft.message.RequestPreVote;
 import dev.lockstep.raft.message.RequestSleep;
 import dev.lockstep.raft.message.RequestVote;
 import dev.lockstep.raft.message.TimeoutNow;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
@@ -39,8 +40,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A sole voter delays its first election until the listed hosts have responded or its election
  * timer expires, and then asks the silent ones again.
+ *
+ * <p>A group that was restored from a backup is <i>tentative</i> while it has one member, until it
+ * has led beside a predecessor without a leader. It does not claim its commands meanwhile, so no
+ * replica with data halts for it, whatever its version. It yields to a predecessor with a leader.
  */
 public final class HistoryGuard {
+    /** The first may be expedited. The others leave time for an election and one split vote. */
+    private static final int MAX_DEFERRED_ELECTIONS = 4;
+
     private final Environment env;
     private final BootstrapState bootstrap;
     private final Outbox outbox;
@@ -60,6 +68,11 @@ public final class HistoryGuard {
     private long announced;
 
     private Commands announcedCommands = Commands.NONE;
+
+    /** Whether this replica has continued to lead after meeting another history. */
+    private boolean hasPrevailed;
+
+    private byte deferredElections;
 
     public HistoryGuard(
             Environment env,
@@ -92,6 +105,18 @@ public final class HistoryGuard {
     /** Returns whether this is a sole voter that has yet to hear from a host that it lists. */
     public boolean awaitsResponses() {
         return awaitedHosts != null;
+    }
+
+    /**
+     * Returns whether to skip the election that is due. A predecessor that has no leader may only
+     * be electing one, because its leader's host was stopped for the restore.
+     */
+    public boolean defersElection() {
+        if (conflict == null || !isTentative() || deferredElections == MAX_DEFERRED_ELECTIONS) {
+            return false;
+        }
+        deferredElections++;
+        return true;
     }
 
     /** Returns whether the host is queried when it connects. */
@@ -165,7 +190,18 @@ public final class HistoryGuard {
         return bootstrap.state(isResponse, serving, knownCommands());
     }
 
+    private boolean isTentative() {
+        Founding held = bootstrap.held();
+        return !hasPrevailed
+                && held != null
+                && Lineage.isRestored(held.uuid())
+                && configurations.membership().equals(held.initial());
+    }
+
     private Commands knownCommands() {
+        if (isTentative()) {
+            return Commands.POSSIBLE;
+        }
         if (commands.hasSeen()) {
             return Commands.SOME;
         }
@@ -255,16 +291,34 @@ public final class HistoryGuard {
             return false;
         }
         Commands own = knownCommands();
-        boolean hasLeader = knownLeader.replica() != null;
+        boolean hasLeader = knownLeader.replica() != null && !isTentative();
         boolean halts = known.mustHalt(held, configurations.membership(), own, hasLeader);
         if (halts) {
-            transitions.halt(known.fault(held, own, hasLeader));
+            transitions.halt(
+                    isTentative() && !supersededMembers().isEmpty()
+                            ? mistakenRestore()
+                            : known.fault(held, own, hasLeader));
             known.replicas().forEach(other -> outbox.sendAfterHalt(other, state(true)));
+        } else if (knownLeader.replica() != null) {
+            hasPrevailed = true;
         }
         if (own != Commands.SOME && known.mayHaveCommands(held)) {
             tellMembers(halts);
         }
         return halts;
+    }
+
+    private Fault mistakenRestore() {
+        return new Fault(
+                Fault.Code.FOUNDING_MISMATCH,
+                env.self()
+                        + " was restored from a backup, but its group still has a leader among "
+                        + new TreeSet<>(supersededMembers())
+                        + ". This replica has stopped; nothing was erased, and it has any writes that it"
+                        + " accepted since the restore. To keep the running"
+                        + " group, stop this host and run 'lockstep storage drop-group' for this"
+                        + " group. If the host was a member, replace it or, for a shard, set the"
+                        + " host list.");
     }
 
     /**

@@ -200,6 +200,9 @@ public final class Follower extends RoleState {
     }
 
     private void campaign() {
+        if (state.histories.defersElection()) {
+            return;
+        }
         if (state.abstainsFrom(state.env.self(), state.log.last())) {
             forgetLeader();
             return;

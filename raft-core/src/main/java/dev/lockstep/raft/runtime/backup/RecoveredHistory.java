@@ -26,6 +26,11 @@ public final class RecoveredHistory {
         return linked(survivor, Lineage.next(history, fold(UUID.randomUUID())));
     }
 
+    /** Returns the UUID of a history that {@link #succeeds} another, and has none of its stores. */
+    public static UUID restoredUuid(UUID history) {
+        return Lineage.restored(history, fold(UUID.randomUUID()));
+    }
+
     /** Returns whether {@code later} was recovered from {@code earlier} within their cluster. */
     public static boolean succeeds(UUID later, UUID earlier) {
         return Lineage.succeeds(later, earlier);

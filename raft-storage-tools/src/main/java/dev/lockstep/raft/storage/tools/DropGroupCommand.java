@@ -28,10 +28,12 @@ final class DropGroupCommand {
         HostIdentity identity;
         Path volume;
         List<GroupId> groups;
+        MemberAdvice advice;
         try (DataDirectory directory = DataDirectory.shared(path)) {
             identity = directory.identity();
             volume = directory.snapshotVolume();
             groups = Groups.chosen(directory, named);
+            advice = MemberAdvice.of(directory, groups);
             try (LogStore store = directory.open()) {
                 for (GroupId group : groups) {
                     describe(group, store.replica(group));
@@ -57,10 +59,12 @@ final class DropGroupCommand {
             }
             store.sync();
         }
-        terminal.print(
-                "Done. Start node %1$s from the same directory. To make it a member again, run"
-                        + " 'lockstep members add %1$s --group GROUP', with --witness for a witness.",
-                identity.node());
+        terminal.print("Done. Start node %s from the same directory.", identity.node());
+        advice.print(
+                terminal,
+                "To make it a member again, run 'lockstep members add "
+                        + identity.node()
+                        + " --group GROUP', with --witness for a witness.");
     }
 
     private void describe(GroupId group, RecoveredReplica replica) {

@@ -98,9 +98,10 @@ final class RecoverCommand {
         terminal.print(
                 "Created %s. The recovery is recorded in its file '%s' and in the "
                         + "log. Start node %s of cluster %s from it, then start the other hosts"
-                        + " from empty directories, with this node among their peers,"
-                        + " and add them with 'lockstep members add'.",
+                        + " from empty directories, with this node among their peers.",
                 into, AuditRecord.FILE, identity.node(), cluster);
+        MemberAdvice.of(directory, Groups.chosen(directory, named))
+                .print(terminal, "Then add them with 'lockstep members add'.");
     }
 
     /**

@@ -4,19 +4,18 @@ import dev.lockstep.raft.applied.Renumbering;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.runtime.backup.RecoveredHistory;
 import dev.lockstep.raft.runtime.backup.ReplicaData;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
-import dev.lockstep.raft.storage.StorageInspection;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,23 +46,13 @@ final class RecoverGroupCommand {
         NewDirectory.check(into);
         HostIdentity identity = directory.identity();
         List<GroupId> chosen = Groups.chosen(directory, named);
-        if (!directory.summary().nameless().isEmpty()) {
-            throw new RefusedException(
-                    directory.path()
-                            + " has groups of which only some records survived. Nothing was"
-                            + " changed. Run 'cut --at-damage' first.");
-        }
         try (LogStore store = directory.open()) {
+            OtherGroups unchanged = new OtherGroups(directory, store, chosen);
             Map<GroupId, RecoveredReplica> recovered = new TreeMap<>();
-            Map<GroupId, RecoveredReplica> unchanged = new TreeMap<>();
-            for (GroupId group : directory.summary().groups()) {
+            for (GroupId group : chosen) {
                 RecoveredReplica replica = Groups.unaffected(store, group);
-                if (chosen.contains(group)) {
-                    check(store, group, replica);
-                    recovered.put(group, replica);
-                } else {
-                    unchanged.put(group, replica);
-                }
+                check(store, group, replica);
+                recovered.put(group, replica);
             }
             recovered.forEach((group, replica) -> printConsequences(group, replica, padding));
             terminal.print(
@@ -75,19 +64,36 @@ final class RecoverGroupCommand {
                     identity.node(),
                     identity.cluster(),
                     recovered.keySet(),
-                    unchanged.keySet(),
+                    unchanged.names(),
                     directory.path());
+            printSnapshotAdvice(directory, terminal, into);
             terminal.confirm(yes);
             make(store, recovered, unchanged, padding, termFloor);
         }
+        printNextSteps(directory, identity.node(), terminal, into, chosen);
+    }
+
+    static void printNextSteps(
+            DataDirectory directory,
+            NodeId node,
+            Terminal terminal,
+            Path into,
+            List<GroupId> chosen)
+            throws IOException {
         terminal.print(
-                "Created %s. Start node %s from it, with the same cluster name and the same stores."
-                        + " On every other host that has a replica of %s, run 'drop-group'. Then add"
-                        + " members with 'lockstep members add NODE --group GROUP'.",
-                into, identity.node(), chosen);
+                "Created %s. Start node %s from it, with the same cluster name and the same stores, and"
+                        + " check the data. Then run 'drop-group' on every other host whose replica of %s has halted.",
+                into, node, chosen);
+        MemberAdvice.of(directory, chosen)
+                .print(terminal, "Add members with 'lockstep members add NODE --group GROUP'.");
+    }
+
+    /** Must precede the retirement, after which a directory no longer names its volume. */
+    static void printSnapshotAdvice(DataDirectory directory, Terminal terminal, Path into)
+            throws IOException {
         if (directory.snapshotVolume() != null) {
             terminal.print(
-                    "The snapshots are now in %s. Before the start, run 'move-snapshots' with an"
+                    "The snapshots will be in %s. Before the start, run 'move-snapshots' with an"
                             + " empty directory.",
                     into);
         }
@@ -104,7 +110,7 @@ final class RecoverGroupCommand {
                             + " has no entries of group '"
                             + group
                             + "', or has not finished its bootstrap. Nothing was changed. Use the"
-                            + " directory of another replica.");
+                            + " directory of another replica or, if none is left, 'restore-group'.");
         }
     }
 
@@ -126,29 +132,13 @@ final class RecoverGroupCommand {
     private void make(
             LogStore store,
             Map<GroupId, RecoveredReplica> recovered,
-            Map<GroupId, RecoveredReplica> unchanged,
+            OtherGroups unchanged,
             long padding,
             @Nullable Long termFloor)
             throws IOException {
-        HostIdentity identity = directory.identity();
-        Map<GroupId, UUID> incarnations = new TreeMap<>();
-        unchanged.forEach((group, replica) -> incarnations.put(group, replica.id().incarnation()));
         List<String> auditTexts = new ArrayList<>();
-        try (NewDirectory made =
-                NewDirectory.at(
-                        into,
-                        identity.cluster(),
-                        identity.node(),
-                        incarnations,
-                        StorageInspection.formerGroups(store))) {
-            for (Map.Entry<GroupId, RecoveredReplica> each : unchanged.entrySet()) {
-                RecoveredReplica replica = each.getValue();
-                new ReplicaCopier(made.store(), each.getKey())
-                        .copyUnchanged(
-                                replica.founding(),
-                                replica.hardState(),
-                                ReplicaData.of(store, each.getKey(), replica, replica.lastIndex()));
-            }
+        try (NewDirectory made = unchanged.newDirectory(into)) {
+            unchanged.copyTo(made);
             for (Map.Entry<GroupId, RecoveredReplica> each : recovered.entrySet()) {
                 RecoveredReplica replica = each.getValue();
                 ReplicaData content =

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.storage.tools;
 
-import dev.lockstep.raft.applied.Renumbering;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.LogPosition;
@@ -31,69 +30,14 @@ final class RestoreCommand {
     private final Path into;
 
     /**
-     * A group's backup and its new positions.
+     * A group's backup and its new voters.
      *
-     * @param padding the number of no-op entries that raise the index; 0 if the backup has a
-     *     snapshot
-     * @param termFloor the offset added to terms
-     * @param term the last term of the restored log
      * @param provisional the record that several voters compare; null for a sole voter
      */
     private record GroupPlan(
-            Path file,
-            BackupReader backup,
-            RestoreVoters voters,
-            Renumbering renumbering,
-            long floor,
-            long padding,
-            long termFloor,
-            long term,
-            @Nullable Founding provisional) {
-        static GroupPlan of(
-                BackupReader backup,
-                RestoreVoters voters,
-                @Nullable Long givenIndex,
-                @Nullable Long givenTerm)
-                throws IOException {
-            Path file = backup.file();
-            boolean jumps = backup.snapshot() != null;
-            long floor =
-                    jumps || givenIndex != null
-                            ? PositionFloor.ofIndex(backup.base().index(), givenIndex)
-                            : DEFAULT_PADDING;
-            long termFloor = PositionFloor.ofTerm(backup.header().term(), givenTerm);
-            if (!jumps && floor > MAX_PADDING) {
-                throw new RefusedException(
-                        file
-                                + " has no snapshot, so raising its index requires "
-                                + floor
-                                + " no-op entries; the limit is "
-                                + MAX_PADDING
-                                + ". Nothing was changed. Restore with a lower --index-floor, "
-                                + "start the cluster without clients, take a snapshot, export "
-                                + "it, and restore that backup with the higher floor.");
-            }
-            Renumbering renumbering =
-                    new Renumbering(backup.base(), jumps ? termFloor : 0, jumps ? floor : 0);
-            long term = Math.addExact(backup.header().term(), termFloor) + 1;
-            return new GroupPlan(
-                    file,
-                    backup,
-                    voters,
-                    renumbering,
-                    floor,
-                    jumps ? 0 : floor,
-                    termFloor,
-                    term,
-                    voters.provisional(backup, givenIndex, givenTerm));
-        }
-
+            RaisedBackup backup, RestoreVoters voters, @Nullable Founding provisional) {
         BackupHeader header() {
             return backup.header();
-        }
-
-        long endIndex() {
-            return renumbering.move(header().last()).index() + padding;
         }
     }
 
@@ -119,23 +63,30 @@ final class RestoreCommand {
         NewDirectory.check(into);
         List<GroupPlan> groups = new ArrayList<>();
         for (BackupReader backup : sources.open()) {
+            RestoreVoters voters = placement.of(backup.header());
             GroupPlan raised =
-                    GroupPlan.of(backup, placement.of(backup.header()), indexFloor, termFloor);
+                    new GroupPlan(
+                            RaisedBackup.of(backup, indexFloor, termFloor),
+                            voters,
+                            voters.provisional(backup, indexFloor, termFloor));
             checkName(cluster, raised.header());
             raised.voters().refuseWitnesses(witnesses, raised.header());
             groups.add(raised);
         }
-        RestoredShards shards =
-                new RestoredShards(
-                        groups.stream().map(each -> each.header().group().name()).toList());
-        groups.forEach(each -> printPlan(each, placement, shards));
+        MemberAdvice advice =
+                MemberAdvice.ofCluster(groups.stream().map(each -> each.header().group()).toList());
+        groups.forEach(each -> printPlan(each, placement, advice));
         placement.warnOfChange(terminal, groups.stream().map(GroupPlan::header).toList());
         if (placement.keeps()) {
             restoreOwnGroups(cluster, placement.self(), groups, yes);
         } else {
             restoreAll(cluster, placement.common(), groups, yes);
         }
-        shards.printAdvice(terminal);
+        if (!placement.keeps() && placement.common().isAlone()) {
+            advice.print(terminal, "Then add them with 'lockstep members add'.");
+        } else {
+            advice.printForShardSets(terminal);
+        }
     }
 
     private void restoreOwnGroups(
@@ -189,8 +140,7 @@ final class RestoreCommand {
         terminal.print(
                 "Created %s. The restore is recorded in its file '%s' and at the end "
                         + "of each group's log. Start node %s of cluster %s from it, then start"
-                        + " the other hosts from empty directories and add them with "
-                        + "'lockstep members add'.",
+                        + " the other hosts from empty directories.",
                 into, AuditRecord.FILE, voters.self(), cluster);
     }
 
@@ -200,7 +150,8 @@ final class RestoreCommand {
                     "the new cluster cannot reuse the name '"
                             + cluster
                             + "': old hosts that return would be mistaken for members. Nothing "
-                            + "was changed. Choose a new name.");
+                            + "was changed. Choose a new name or, to restore some groups into"
+                            + " the running cluster, use 'restore-group'.");
         }
     }
 
@@ -218,14 +169,7 @@ final class RestoreCommand {
                     copier.createWithoutData();
                     continue;
                 }
-                LogPosition marker =
-                        copier.copyAsNewGroup(
-                                each.backup(),
-                                each.renumbering(),
-                                each.term(),
-                                0,
-                                each.padding(),
-                                AuditRecord.now(auditText).text());
+                LogPosition marker = each.backup().copy(copier, auditText);
                 auditTexts.append(" (recorded in entry ").append(marker.index() - 1).append(")");
             }
             if (groups.isEmpty()) {
@@ -254,34 +198,26 @@ final class RestoreCommand {
                 + " with "
                 + voters.describe()
                 + (voters.storesData()
-                        ? "; index raised by " + raised.floor() + ", term by " + raised.termFloor()
+                        ? "; index raised by "
+                                + raised.backup().floor()
+                                + ", term by "
+                                + raised.backup().termFloor()
                         : "; the data comes from " + voters.all().get(0));
     }
 
-    private void printPlan(GroupPlan raised, RestorePlacement placement, RestoredShards shards) {
+    private void printPlan(GroupPlan raised, RestorePlacement placement, MemberAdvice advice) {
         RestoreVoters voters = raised.voters();
         BackupHeader header = raised.header();
-        terminal.print(
-                "%s: group '%s' of cluster %s, made at %s by node %s, up to %s",
-                raised.file(),
-                header.group(),
-                header.cluster(),
-                Instant.ofEpochMilli(header.createdMillis()),
-                header.node(),
-                header.last());
+        terminal.print("%s", raised.backup().describe());
         if (placement.keeps()) {
             terminal.print("  Its voters will be %s.", voters.all());
-            if (!shards.contains(raised.header().group().name())) {
+            if (!advice.isOfShardSet(header.group())) {
                 placement.printOmitted(terminal, header, voters);
             }
         }
         if (!voters.storesData()) {
             return; // the first voter's clock decides the positions
         }
-        terminal.print(
-                "  The restored log will end after index %d, and the next term will "
-                        + "be above %d. If the old cluster reached these values, raise "
-                        + "--index-floor or --term-floor.",
-                raised.endIndex(), raised.term());
+        raised.backup().printPositions(terminal);
     }
 }

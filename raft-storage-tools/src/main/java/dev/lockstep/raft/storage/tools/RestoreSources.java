@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -88,6 +89,52 @@ final class RestoreSources {
         }
         checkCoverage(backups);
         return newestOfEachGroup(backups);
+    }
+
+    /** Returns the newest backup of each given group, and reads no other group's file in a set. */
+    List<BackupReader> open(Collection<GroupId> groups) throws IOException {
+        List<BackupReader> backups = new ArrayList<>();
+        for (Path argument : arguments) {
+            Path directory = Files.isDirectory(argument) ? argument : directoryOf(argument);
+            if (Files.isDirectory(argument) || argument.endsWith(BackupManifest.FILE)) {
+                backups.addAll(openInSet(directory, groups));
+            } else {
+                backups.add(BackupReader.open(argument));
+            }
+        }
+        backups.removeIf(backup -> !groups.contains(backup.header().group()));
+        Set<GroupId> missing = new TreeSet<>(groups);
+        backups.forEach(backup -> missing.remove(backup.header().group()));
+        if (!missing.isEmpty()) {
+            throw new RefusedException(
+                    "there is no backup of "
+                            + missing
+                            + " in "
+                            + arguments
+                            + ". Nothing was changed. Name the group's file, or a set of a host that had the group.");
+        }
+        return newestOfEachGroup(backups);
+    }
+
+    private List<BackupReader> openInSet(Path directory, Collection<GroupId> groups)
+            throws IOException {
+        BackupManifest manifest =
+                BackupManifest.existsIn(directory) ? BackupManifest.readFrom(directory) : null;
+        List<BackupReader> backups = new ArrayList<>();
+        for (GroupId group : groups) {
+            Path file = BackupManifest.fileOf(directory, group);
+            if (Files.exists(file)) {
+                BackupReader backup = BackupReader.open(file);
+                if (manifest != null && !manifest.lists(backup)) {
+                    throw new RefusedException(
+                            file
+                                    + " is not the file that its set recorded. Nothing was changed. To use it, name it instead of the set.");
+                }
+                backups.add(backup);
+            }
+        }
+        ofSets.addAll(backups);
+        return backups;
     }
 
     private void checkCoverage(List<BackupReader> backups) throws RefusedException {

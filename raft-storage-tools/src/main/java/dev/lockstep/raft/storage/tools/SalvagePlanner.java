@@ -169,7 +169,8 @@ final class SalvagePlanner implements Closeable {
             terminal.print(
                     "group '%s' is left out: its state machine keeps its own durable "
                             + "store, which cannot be truncated. The replica will be reset and "
-                            + "must rejoin with 'lockstep members replace'. If another member has "
+                            + "must rejoin with 'lockstep members replace' (for a shard, 'lockstep shards hosts')."
+                            + " If another member has "
                             + "the lost entries, start the host from this directory instead: it"
                             + " will fetch them and repair its log.",
                     group);

@@ -4,10 +4,12 @@ import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.runtime.backup.BackupReader;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -30,7 +32,7 @@ import picocli.CommandLine.TypeConversionException;
         description = {
             "Inspects, backs up and repairs the data directory of a stopped host. A "
                     + "directory that is in use is refused.",
-            "cut, rescue, restore, recover and recover-group explain the consequences, ask for "
+            "cut, rescue, restore, restore-group, recover and recover-group explain the consequences, ask for "
                     + "confirmation and write a new directory.",
             "allow-founding, clear-fault, drop-group and move-snapshots also ask, and work in place.",
             "Repeat an interrupted command to finish it, or give it up with discard."
@@ -81,6 +83,26 @@ final class StorageCommand {
         ClusterId id() {
             return Objects.requireNonNull(id);
         }
+    }
+
+    /** The options of every command that restores a backup. */
+    static final class Floors {
+        @Option(
+                names = "--index-floor",
+                paramLabel = "N",
+                description =
+                        "The offset added to indexes. Default: derived from"
+                                + " the clock to exceed earlier restores, or 1000000 "
+                                + "for a backup without a snapshot.")
+        @Nullable Long index;
+
+        @Option(
+                names = "--term-floor",
+                paramLabel = "N",
+                description =
+                        "The offset added to terms. Default: derived from "
+                                + "the clock to exceed earlier restores.")
+        @Nullable Long term;
     }
 
     private final BufferedReader in;
@@ -321,25 +343,11 @@ final class StorageCommand {
                                     "The witnesses of the new cluster, which are refused as voters."
                                             + " Default: LOCKSTEP_WITNESSES, or those in the backup.")
                     @Nullable List<String> witnesses,
-            @Option(
-                            names = "--index-floor",
-                            paramLabel = "N",
-                            description =
-                                    "The offset added to indexes. Default: derived from"
-                                            + " the clock to exceed earlier restores, or 1000000 "
-                                            + "for a backup without a snapshot.")
-                    @Nullable Long indexFloor,
-            @Option(
-                            names = "--term-floor",
-                            paramLabel = "N",
-                            description =
-                                    "The offset added to terms. Default: derived from "
-                                            + "the clock to exceed earlier restores.")
-                    @Nullable Long termFloor,
+            @Mixin Floors floors,
             @Mixin Confirmation confirmation)
             throws IOException {
-        checkFloor("restore", indexFloor);
-        checkFloor("restore", termFloor);
+        checkFloor("restore", floors.index);
+        checkFloor("restore", floors.term);
         RestorePlacement placement;
         try {
             placement = RestorePlacement.parse(node, voterNames, keepVoters);
@@ -362,8 +370,8 @@ final class StorageCommand {
                                     cluster.id(),
                                     placement,
                                     witnesses,
-                                    indexFloor,
-                                    termFloor,
+                                    floors.index,
+                                    floors.term,
                                     confirmation.yes);
                     return DONE;
                 });
@@ -463,6 +471,63 @@ final class StorageCommand {
                             new RecoverGroupCommand(opened, terminal(), target.directory())
                                     .run(groups, indexFloor, termFloor, confirmation.yes);
                         }
+                        return DONE;
+                    }
+                });
+    }
+
+    @Command(
+            name = "restore-group",
+            description = {
+                "Restores groups or shards from their backups onto one host. The cluster keeps its name and its other groups.",
+                "Writes to these groups after the backup are lost."
+            })
+    int restoreGroup(
+            @Parameters(paramLabel = "DIRECTORY") Path directory,
+            @Mixin Target target,
+            @Option(
+                            names = "--group",
+                            paramLabel = "GROUP",
+                            required = true,
+                            description = "A group to restore; repeatable.")
+                    List<GroupId> groups,
+            @Option(
+                            names = "--from",
+                            paramLabel = "BACKUP",
+                            required = true,
+                            description =
+                                    "A backup file or set; repeatable. The newest backup in the sets is used.")
+                    List<Path> from,
+            @Option(
+                            names = "--from-cluster",
+                            paramLabel = "NAME",
+                            description = "The cluster of the backups. Default: this host's.")
+                    @Nullable ClusterId source,
+            @Option(
+                            names = "--replace",
+                            description =
+                                    "Give up this host's replica even if the backup is not newer.")
+                    boolean replace,
+            @Mixin Floors floors,
+            @Mixin Confirmation confirmation)
+            throws IOException {
+        checkFloor("restore-group", floors.index);
+        checkFloor("restore-group", floors.term);
+        RestoreSources sources = new RestoreSources(terminal(), from, false);
+        return keepingOwner(
+                directory,
+                target.directory(),
+                () -> {
+                    try (DataDirectory opened = DataDirectory.exclusive(directory)) {
+                        if (!needsRun(target, directory, confirmation)) {
+                            return DONE;
+                        }
+                        List<RaisedBackup> backups = new ArrayList<>();
+                        for (BackupReader backup : sources.open(groups)) {
+                            backups.add(RaisedBackup.of(backup, floors.index, floors.term));
+                        }
+                        new RestoreGroupCommand(opened, terminal(), target.directory())
+                                .run(backups, source, replace, confirmation.yes);
                         return DONE;
                     }
                 });

@@ -72,6 +72,7 @@ class InterruptedCommandTest {
     @CsvSource({
         RESTORE + ", new, true",
         "recover @old --into @new --cluster new, new, false",
+        "restore-group @old --into @new --group sum --from @backup --replace, old, false",
         "cut @old --into @new --group sum --after LAST, old, false",
         RESCUE + ", old, true"
     })

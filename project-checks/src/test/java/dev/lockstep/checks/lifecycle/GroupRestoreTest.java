@@ -1,0 +1,153 @@
+package dev.lockstep.checks.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.node.GroupStatus;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.shards.Shards;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestFactory;
+
+/** Restores one group or shard, in every {@link SetUp} and with the CLI. */
+@Tag("slow")
+class GroupRestoreTest {
+    @TestFactory
+    List<DynamicTest> groupWithoutAFullReplicaIsRestoredAndTheOthersKeepTheirWrites() {
+        return Matrix.real(List.of(SetUp.values()), GroupRestoreTest::restore);
+    }
+
+    private static void restore(Site site, RealMachines machines) throws IOException {
+        String group = site.voters.keySet().iterator().next();
+        List<String> voters = List.copyOf(site.voters.get(group));
+        String first = voters.get(0);
+        Path directory = machines.directory(first);
+        Path backup = directory.resolveSibling("group.backup");
+        site.eventually(() -> machines.lockstep("backup --group " + group, backup).exits(0));
+        GroupStatus lost = site.replica(group).status();
+        site.voters.keySet().stream().skip(1).forEach(site::write);
+
+        site.running().forEach(site::expectUnready);
+        for (String node : site.full(voters)) {
+            site.stop(node);
+            drop(machines, node, group);
+            Node.delete(directory.resolveSibling("stores").resolve(node).resolve(group));
+        }
+        for (String node : site.full(voters.subList(1, voters.size()))) {
+            site.start(node);
+        }
+        // The other groups serve while the restore runs.
+        String second = voters.get(1);
+        site.groupsOf(second).stream()
+                .skip(1)
+                .forEach(other -> site.write(() -> site.host(second).group(other)));
+
+        Path old = Files.move(directory, directory.resolveSibling("retired"));
+        machines.lockstep(
+                        "storage restore-group --yes --group " + group,
+                        old,
+                        "--into",
+                        directory,
+                        "--from",
+                        backup)
+                .exits(0);
+        site.start(first);
+        site.awaitReady(first);
+        GroupStatus restored = site.replica(group).status();
+        assertThat(restored.term()).isGreaterThan(lost.term() + 1_000_000);
+        assertThat(restored.lastIndex()).isGreaterThan(lost.lastIndex() + 1_000_000);
+        site.checkData();
+        site.expectUnready(first);
+
+        if (Shards.on(site.host(first)).isEmpty()) {
+            for (String node : voters.subList(1, voters.size())) {
+                addAgain(site, machines, site.host(first).group(group), node);
+            }
+        } else {
+            setHosts(site, machines, first);
+        }
+        RecoveryTest.checkOperatorsView(site, machines);
+    }
+
+    @TestFactory
+    List<DynamicTest> mistakenRestoreOnTheLeadersHostLosesNoWrite() {
+        return Matrix.real(
+                List.of(SetUp.WITNESS_JSON, SetUp.SHARDS_ROCKSDB), GroupRestoreTest::mistake);
+    }
+
+    private static void mistake(Site site, RealMachines machines) throws IOException {
+        String group = site.voters.keySet().iterator().next();
+        String node = site.join(site.replica(group).awaitLeader()).value();
+        Path directory = machines.directory(node);
+        Path backup = directory.resolveSibling("group.backup");
+        site.eventually(() -> machines.lockstep("backup --group " + group, backup).exits(0));
+        site.write();
+        site.checkData();
+
+        site.stop(node);
+        Node.delete(directory.resolveSibling("stores").resolve(node).resolve(group));
+        Path old = Files.move(directory, directory.resolveSibling("retired"));
+        machines.lockstep(
+                        "storage restore-group --yes --replace --group " + group,
+                        old,
+                        "--into",
+                        directory,
+                        "--from",
+                        backup)
+                .exits(0);
+        site.start(node);
+        site.eventually(
+                () ->
+                        assertThat(site.host(node).group(group).status().fault())
+                                .asString()
+                                .contains("still has a leader"));
+        site.checkData();
+
+        site.stop(node);
+        drop(machines, node, group);
+        site.start(node);
+        if (Shards.on(site.host(node)).isEmpty()) {
+            site.eventually(
+                    () -> machines.lockstep("members replace --group " + group, node).exits(0));
+        } else {
+            setHosts(site, machines, node);
+        }
+    }
+
+    private static void setHosts(Site site, RealMachines machines, String restarted) {
+        String hosts = String.join(",", site.running());
+        site.eventually(() -> machines.lockstep("shards hosts --dry-run", hosts).exits(0));
+        machines.lockstep("shards hosts", hosts).exits(0);
+        Placement.awaitSettled(site, restarted);
+    }
+
+    /** A witness has the old history, and passes it on to the empty replicas that meet it. */
+    private static void addAgain(Site site, RealMachines machines, RaftGroup restored, String node)
+            throws IOException {
+        String group = restored.id().name();
+        RaftGroup replica = site.host(node).group(group);
+        site.await(
+                node + " meets the restored group",
+                () ->
+                        replica.status().role() == Role.HALTED
+                                || replica.history().equals(restored.history()));
+        if (replica.status().role() == Role.HALTED) {
+            site.stop(node);
+            drop(machines, node, group);
+            site.start(node);
+        }
+        String role = site.witnesses.contains(node) ? " --witness" : "";
+        site.eventually(
+                () -> machines.lockstep("members add --group " + group + role, node).exits(0));
+    }
+
+    private static void drop(RealMachines machines, String node, String group) {
+        machines.lockstep("storage drop-group --yes --group " + group, machines.directory(node))
+                .exits(0);
+    }
+}

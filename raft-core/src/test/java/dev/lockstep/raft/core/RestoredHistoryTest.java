@@ -1,0 +1,100 @@
+package dev.lockstep.raft.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.core.HistoryWorld.Host;
+import dev.lockstep.raft.core.membership.Lineage;
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.HardState;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.RepetitionInfo;
+import org.junit.jupiter.api.Tag;
+
+/** A group that was restored from a backup meets its predecessor. The repetition is the seed. */
+@Tag("simulation")
+class RestoredHistoryTest {
+    private static final int SEEDS = 12;
+    private static final Entry DATA = new Entry(7, 1, EntryKind.COMMAND, 0, Payload.of("data"));
+    private static final Founding OLD =
+            new Founding(
+                    new UUID(1, 1),
+                    Membership.ofVoters(List.of(id(1, 1), id(2, 1), id(3, 1))),
+                    true);
+    private static final Founding RESTORED =
+            new Founding(
+                    Lineage.restored(OLD.uuid(), -1), Membership.ofVoters(List.of(id(1, 2))), true);
+
+    private HistoryWorld world;
+
+    @BeforeEach
+    void createWorld(RepetitionInfo repetition) {
+        world = new HistoryWorld(repetition.getCurrentRepetition(), 3);
+    }
+
+    @RepeatedTest(SEEDS)
+    void healthyGroupThatIsElectingContinues() {
+        List<Host> healthy = List.of(start(2, OLD), start(3, OLD));
+        Host mistaken = start(1, RESTORED);
+        assertMistakeHalts(mistaken, healthy);
+        assertThat(mistaken.hasLed).isFalse();
+    }
+
+    @RepeatedTest(SEEDS)
+    void healthyGroupThatIsReachedLateContinues() {
+        List<Host> healthy = List.of(start(2, OLD), start(3, OLD));
+        Host mistaken = start(1, RESTORED);
+        mistaken.isolated = true;
+        world.settle();
+        assertThat(world.leaders()).hasSize(2);
+        mistaken.isolated = false;
+        world.connectAll();
+        assertMistakeHalts(mistaken, healthy);
+    }
+
+    @RepeatedTest(SEEDS)
+    void replicaWithoutAQuorumHalts() {
+        Host leftover = start(2, OLD);
+        assertPrevails(start(1, RESTORED), List.of(leftover));
+    }
+
+    @RepeatedTest(SEEDS)
+    void lostMajorityThatReturnsHalts() {
+        Host restored = start(1, RESTORED);
+        world.settle();
+        assertPrevails(restored, List.of(start(2, OLD), start(3, OLD)));
+    }
+
+    private void assertPrevails(Host restored, List<Host> old) {
+        world.settle();
+        world.settle();
+        assertThat(world.leaders()).containsExactly(restored);
+        assertThat(old).allMatch(host -> host.core().role() == Role.HALTED);
+    }
+
+    private void assertMistakeHalts(Host mistaken, List<Host> healthy) {
+        world.settle();
+        assertThat(healthy).allMatch(host -> host.core().fault() == null);
+        assertThat(world.leaders()).hasSize(1).isSubsetOf(healthy);
+        assertThat(mistaken.core().fault().message()).contains("still has a leader");
+    }
+
+    private Host start(int node, Founding founding) {
+        return world.start(
+                founding.initial().on(NodeId.of("n" + node)),
+                new SimDisk(founding, new HardState(7, null), List.of(DATA)));
+    }
+
+    private static ReplicaId id(int node, int history) {
+        return new ReplicaId(NodeId.of("n" + node), new UUID(history, node));
+    }
+}
