@@ -77,6 +77,7 @@ public final class StateHashing {
     /** Whether a request was dropped while it waited for its turn, since {@link #takeMissed}. */
     private volatile boolean missed;
 
+    private volatile long skippedIndex;
     private volatile boolean hasWarned;
     private volatile boolean mayHaveParts = true;
 
@@ -143,8 +144,16 @@ public final class StateHashing {
         return hostBudget.charge(nowNanos, estimateNanos - reservedNanos.getAndSet(estimateNanos));
     }
 
+    /** Ignores the requests up to an index. Thread-safe. */
+    public void skipThrough(long index) {
+        skippedIndex = index;
+    }
+
     /** Hashes the current state, log and sessions. The sessions count against the budget too. */
     void request(ComparisonKind kind) {
+        if (applier.state().index() <= skippedIndex) {
+            return;
+        }
         boolean isUrgent = kind.isUrgent();
         postponedIndex = applier.state().index();
         postponedKind = kind;

@@ -83,6 +83,16 @@ public final class ReplicaComparison {
         return reads.stream().filter(read -> !read.reportsReadiness()).toList();
     }
 
+    /** Spares a new learner the hashes of its replay, which would delay the one that counts. */
+    public void beforeApplying(long index) {
+        StateHashing hashing = applier.hashing();
+        Configuration known = context.view().configuration();
+        boolean votes = known != null && known.membership().isVoter(core.self());
+        if (opening == null && hashing != null && !votes) {
+            hashing.skipThrough(index);
+        }
+    }
+
     private void start(long afterIndex) {
         long id = context.nextId();
         if (!driver.options().compareStateOnOpen() || driver.options().compareStateEvery() == 0) {

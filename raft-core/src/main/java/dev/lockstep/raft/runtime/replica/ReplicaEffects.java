@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.ReplicaId;
@@ -104,6 +105,10 @@ final class ReplicaEffects implements Effect.Runner {
 
     @Override
     public void apply(Effect.Apply effect) {
+        if (core.ownStanding() == Standing.PENDING && !effect.entries().isEmpty()) {
+            reads.comparison.beforeApplying(
+                    effect.entries().get(effect.entries().size() - 1).index());
+        }
         applyTracker.submit(effect.entries(), applier);
     }
 

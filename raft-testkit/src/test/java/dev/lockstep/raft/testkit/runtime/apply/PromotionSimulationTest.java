@@ -68,7 +68,7 @@ class PromotionSimulationTest {
 
     private final class Counter implements StateMachine, StateHasher {
         private final Hash kind = hash;
-        private final long lost = misreadsSnapshots ? 1 : 0;
+        private final boolean losesCount = misreadsSnapshots;
         long costMillis = hashMillis;
         long count;
 
@@ -92,7 +92,8 @@ class PromotionSimulationTest {
         @Override
         public void restore(DataInputStream in) throws IOException {
             spend(restoreMillis);
-            count = in.readLong() - lost;
+            long stored = in.readLong();
+            count = losesCount ? 0 : stored;
         }
 
         @Override
@@ -232,6 +233,8 @@ class PromotionSimulationTest {
     void correctReplicaWaitsForAtMostOneHash(int voters, Hash old, Hash next, long cost) {
         hash = old;
         start(voters, 1);
+        group.onLeader().propose(ONE).join();
+        pass(2_000); // the learner replays a comparison
         hash = next;
         hashMillis = cost;
 
