@@ -2,7 +2,6 @@ package dev.lockstep.checks.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.shards.Shards;
@@ -33,12 +32,12 @@ class GroupRestoreTest {
         site.voters.keySet().stream().skip(1).forEach(site::write);
 
         site.running().forEach(site::expectUnready);
-        for (String node : site.full(voters)) {
+        for (String node : voters) {
             site.stop(node);
             drop(machines, node, group);
             Node.delete(directory.resolveSibling("stores").resolve(node).resolve(group));
         }
-        for (String node : site.full(voters.subList(1, voters.size()))) {
+        for (String node : voters.subList(1, voters.size())) {
             site.start(node);
         }
         // The other groups serve while the restore runs.
@@ -126,21 +125,9 @@ class GroupRestoreTest {
         Placement.awaitSettled(site, restarted);
     }
 
-    /** A witness has the old history, and passes it on to the empty replicas that meet it. */
-    private static void addAgain(Site site, RealMachines machines, RaftGroup restored, String node)
-            throws IOException {
+    private static void addAgain(
+            Site site, RealMachines machines, RaftGroup restored, String node) {
         String group = restored.id().name();
-        RaftGroup replica = site.host(node).group(group);
-        site.await(
-                node + " meets the restored group",
-                () ->
-                        replica.status().role() == Role.HALTED
-                                || replica.history().equals(restored.history()));
-        if (replica.status().role() == Role.HALTED) {
-            site.stop(node);
-            drop(machines, node, group);
-            site.start(node);
-        }
         String role = site.witnesses.contains(node) ? " --witness" : "";
         site.eventually(
                 () -> machines.lockstep("members add --group " + group + role, node).exits(0));

@@ -649,6 +649,11 @@ public final class RaftCore {
         state.health.mayHaveHash(true);
     }
 
+    /** Returns the nodes whose data keeps this restored replica from campaigning. */
+    public List<NodeId> survivorsOfRestore() {
+        return state.histories.survivors();
+    }
+
     /** Records that the state machine offers no hash, so that no promotion waits for one. */
     public void hasNoHash() {
         state.health.mayHaveHash(false);

@@ -9,6 +9,7 @@ import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.MembershipFormat;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
@@ -55,6 +56,7 @@ class RestoredHistoryTest {
         Host mistaken = start(1, RESTORED);
         mistaken.isolated = true;
         world.settle();
+        world.settle();
         assertThat(world.leaders()).hasSize(2);
         mistaken.isolated = false;
         world.connectAll();
@@ -62,20 +64,37 @@ class RestoredHistoryTest {
     }
 
     @RepeatedTest(SEEDS)
-    void replicaWithoutAQuorumHalts() {
-        Host leftover = start(2, OLD);
-        assertPrevails(start(1, RESTORED), List.of(leftover));
+    void groupThatLacksItsQuorumForAWhileContinues() {
+        Host survivor = start(2, OLD);
+        Host mistaken = start(1, RESTORED);
+        world.settle();
+        world.settle();
+        assertThat(mistaken.core().survivorsOfRestore()).containsExactly(NodeId.of("n2"));
+
+        assertMistakeHalts(mistaken, List.of(survivor, start(3, OLD)));
+        assertThat(mistaken.hasLed).isFalse();
     }
 
     @RepeatedTest(SEEDS)
-    void lostMajorityThatReturnsHalts() {
+    void majorityThatReturnsBeforeTheRestoreIsConfirmedContinues() {
         Host restored = start(1, RESTORED);
         world.settle();
-        assertPrevails(restored, List.of(start(2, OLD), start(3, OLD)));
+        world.settle();
+        assertThat(world.leaders()).containsExactly(restored);
+        assertMistakeHalts(restored, List.of(start(2, OLD), start(3, OLD)));
     }
 
-    private void assertPrevails(Host restored, List<Host> old) {
+    @RepeatedTest(SEEDS)
+    void lostMajorityThatReturnsAfterAMemberWasAddedHalts() {
+        Membership grown =
+                new Membership(List.of(id(1, 2)), List.of(), List.of(id(4, 2)), List.of());
+        Entry added = new Entry(7, 2, EntryKind.CONFIGURATION, 0, MembershipFormat.encode(grown));
+        Host restored =
+                world.start(
+                        id(1, 2),
+                        new SimDisk(RESTORED, new HardState(7, null), List.of(DATA, added)));
         world.settle();
+        List<Host> old = List.of(start(2, OLD), start(3, OLD));
         world.settle();
         assertThat(world.leaders()).containsExactly(restored);
         assertThat(old).allMatch(host -> host.core().role() == Role.HALTED);

@@ -94,6 +94,13 @@ final class HistoryConflict {
         return reports.values().stream().map(Report::from).toList();
     }
 
+    List<NodeId> fullReplicasWithCommands() {
+        return reports.values().stream()
+                .filter(each -> !each.from().isWitness() && each.commands() == Commands.SOME)
+                .map(each -> each.from().node())
+                .toList();
+    }
+
     /** Versions that do not report their members either are only counted. */
     boolean mayHaveCommands(Founding held) {
         return reports.values().stream()

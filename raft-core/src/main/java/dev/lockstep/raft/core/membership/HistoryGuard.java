@@ -41,12 +41,13 @@ import org.jspecify.annotations.Nullable;
  * <p>A sole voter delays its first election until the listed hosts have responded or its election
  * timer expires, and then asks the silent ones again.
  *
- * <p>A group that was restored from a backup is <i>tentative</i> while it has one member, until it
- * has led beside a predecessor without a leader. It does not claim its commands meanwhile, so no
- * replica with data halts for it, whatever its version. It yields to a predecessor with a leader.
+ * <p>A group that was restored from a backup is <i>tentative</i> until the operator adds a second
+ * member. It does not claim its commands meanwhile, so no replica with data halts for it, whatever
+ * its version. It yields to a predecessor with a leader, and does not campaign beside a full
+ * replica of one.
  */
 public final class HistoryGuard {
-    /** The first may be expedited. The others leave time for an election and one split vote. */
+    /** Bounds the wait for listed hosts, which may be the lost ones. */
     private static final int MAX_DEFERRED_ELECTIONS = 4;
 
     private final Environment env;
@@ -68,9 +69,6 @@ public final class HistoryGuard {
     private long announced;
 
     private Commands announcedCommands = Commands.NONE;
-
-    /** Whether this replica has continued to lead after meeting another history. */
-    private boolean hasPrevailed;
 
     private byte deferredElections;
 
@@ -108,15 +106,23 @@ public final class HistoryGuard {
     }
 
     /**
-     * Returns whether to skip the election that is due. A predecessor that has no leader may only
-     * be electing one, because its leader's host was stopped for the restore.
+     * Returns whether to skip the election that is due. A restored replica would serve old data if
+     * its group still exists.
      */
     public boolean defersElection() {
-        if (conflict == null || !isTentative() || deferredElections == MAX_DEFERRED_ELECTIONS) {
+        if (!survivors().isEmpty()) {
+            return true;
+        }
+        if (!awaitsResponses() || !isTentative() || deferredElections == MAX_DEFERRED_ELECTIONS) {
             return false;
         }
         deferredElections++;
         return true;
+    }
+
+    /** Returns the nodes whose data keeps a restored replica from campaigning. */
+    public List<NodeId> survivors() {
+        return conflict != null && isTentative() ? conflict.fullReplicasWithCommands() : List.of();
     }
 
     /** Returns whether the host is queried when it connects. */
@@ -192,8 +198,7 @@ public final class HistoryGuard {
 
     private boolean isTentative() {
         Founding held = bootstrap.held();
-        return !hasPrevailed
-                && held != null
+        return held != null
                 && Lineage.isRestored(held.uuid())
                 && configurations.membership().equals(held.initial());
     }
@@ -299,8 +304,6 @@ public final class HistoryGuard {
                             ? mistakenRestore()
                             : known.fault(held, own, hasLeader));
             known.replicas().forEach(other -> outbox.sendAfterHalt(other, state(true)));
-        } else if (knownLeader.replica() != null) {
-            hasPrevailed = true;
         }
         if (own != Commands.SOME && known.mayHaveCommands(held)) {
             tellMembers(halts);
@@ -316,7 +319,8 @@ public final class HistoryGuard {
                         + new TreeSet<>(supersededMembers())
                         + ". This replica has stopped; nothing was erased, and it has any writes that it"
                         + " accepted since the restore. To keep the running"
-                        + " group, stop this host and run 'lockstep storage drop-group' for this"
+                        + " group, stop this host, save such writes with 'lockstep storage"
+                        + " export', and run 'lockstep storage drop-group' for this"
                         + " group. If the host was a member, replace it or, for a shard, set the"
                         + " host list.");
     }

@@ -34,6 +34,13 @@ public final class NoLeaderCause {
         if (core.role() == Role.FOUNDING || configuration == null) {
             return bootstrap(core);
         }
+        if (!core.survivorsOfRestore().isEmpty()) {
+            return "this replica was restored from a backup, but the group still has data on "
+                    + core.survivorsOfRestore()
+                    + ", which may be newer. To keep that, run 'lockstep storage drop-group' here, and"
+                    + " 'recover-group' there if the quorum is lost. To give it up, run 'drop-group'"
+                    + " there";
+        }
         Membership members = configuration.membership();
         List<NodeId> voters = members.voters().stream().map(ReplicaId::node).toList();
         if (!members.contains(core.self())) {

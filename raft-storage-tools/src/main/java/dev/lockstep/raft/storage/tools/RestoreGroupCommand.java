@@ -115,7 +115,7 @@ final class RestoreGroupCommand {
                                     header.last().index()));
         }
         Founding founding = local.founding();
-        return founding != null && RecoveredHistory.succeeds(founding.uuid(), header.founding())
+        return founding != null && !RecoveredHistory.succeeds(header.founding(), founding.uuid())
                 ? new GroupPlan(backup, founding.uuid())
                 : new GroupPlan(backup, header.founding());
     }
