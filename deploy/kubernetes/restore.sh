@@ -2,8 +2,8 @@
 # Restores local backup files or sets on the idle pods of a release; see ../README.md.
 #
 # A store belongs to its log, and a service may keep it anywhere in /data. The script therefore moves everything on
-# each data volume to /data/old-TIME. It does so only after every full node has its copy of the backups,
-# and deletes nothing but those copies. After a failure, run it again.
+# each data volume to /data/old-TIME. It does so only after every full node has restored the backups in a staging
+# directory, and deletes nothing but that directory. After a failure, run it again.
 # shellcheck disable=SC2016 # the pods' shell expands the quoted commands
 set -euo pipefail
 
@@ -74,6 +74,8 @@ for pod in $nodes; do
             copy "$pod" "$backup" "$target"
         fi
     done
+    run "$pod" lockstep storage restore "${copies[@]}" --into $staging/raft --node "$pod" --yes "$@" ||
+        die "The restore failed on $pod. If you do not repeat it, delete $staging on each pod."
 done
 
 old=/data/old-$(date +%s)
@@ -87,6 +89,7 @@ done
 echo "The former data is in $old on each pod."
 
 for pod in $nodes; do
-    run "$pod" lockstep storage restore "${copies[@]}" --into /data/raft --node "$pod" --yes "$@"
+    run "$pod" mv -T $staging/raft /data/raft
     run "$pod" rm -r $staging
 done
+echo "The restored data is now in /data/raft."

@@ -70,7 +70,10 @@
 {{- range dig "status" "conditions" list $pod }}
   {{- if and (eq .type "Ready") (eq .status "True") }}{{ $retired = "" }}{{ end }}
 {{- end }}
-{{- if and $pod (not $retired) }}
+{{- if and (not $pod) (lookup "v1" "PersistentVolumeClaim" .namespace (print "data-" .node)) }}
+  {{- fail (printf (cat "This upgrade omits %s, which has no pod, but whose volume may hold shards. Start it with the"
+        "former replicas, and run deploy/kubernetes/retire.sh first.") .node) }}
+{{- else if and $pod (not $retired) }}
   {{- fail (printf (cat "This upgrade stops %s, which may hold shards. Keep its volumes, and first run"
         "`deploy/kubernetes/retire.sh --release %s --namespace %s POD...` with all pods that leave.")
         .node .name .namespace) }}

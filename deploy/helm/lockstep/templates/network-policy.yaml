@@ -14,17 +14,12 @@ spec:
     - ports: [{port: {{ include "lockstep.clientPort" . }}}, {port: admin}]
       from:
         - podSelector: {} # this namespace
-    {{- if eq .Values.application "custom" }}
-    # Nodes call each other's shards, on a port that the service's image may choose.
-    - from:
-        - podSelector:
-            matchLabels:
-              app.kubernetes.io/name: lockstep-{{ include "lockstep.baseName" . }}
-    {{- end }}
-    {{- with and (include "lockstep.shardsPort" .) .Values.shards }}{{ with .clients }}
+    {{- if include "lockstep.shardsPort" . }}
     - ports: [{port: shards}]
-      from: {{- toYaml . | nindent 8 }}
-    {{- end }}{{ end }}
+      from:
+        - podSelector: {{- include "lockstep.selector" . | nindent 12 }}
+        {{- with .Values.shards.clients }}{{ toYaml . | nindent 8 }}{{ end }}
+    {{- end }}
     {{- with .Values.networkPolicy.clients }}
     - ports: [{port: {{ include "lockstep.clientPort" $ }}}]
       from: {{- toYaml . | nindent 8 }}
