@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.runtime.group.GroupHandle;
+import dev.lockstep.raft.runtime.monitor.Participation;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.StateMachine;
@@ -82,6 +83,19 @@ public final class ManagedGroups {
     public Optional<String> copyFailure(String group) {
         return Optional.ofNullable(host.runtime.groups().group(GroupId.of(group)))
                 .map(handle -> handle.view().snapshotFailure());
+    }
+
+    /**
+     * Returns whether the local replica has failed a comparison, or is known to stand for a voter
+     * that has lost its data.
+     *
+     * @since 0.7
+     */
+    public boolean needsRepair(String group) {
+        GroupHandle handle = host.runtime.groups().group(GroupId.of(group));
+        return handle != null
+                && (handle.view().hasFailedComparison()
+                        || handle.view().participation().origin() == Participation.Origin.LOST);
     }
 
     /**

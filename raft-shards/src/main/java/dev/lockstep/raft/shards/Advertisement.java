@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param full those of the failing shards whose copies do not fit on its disk
  * @param copiedBytes the bytes that it has stored of the offered shard's snapshot
  * @param totalBytes the size of that snapshot, or 0 if none is arriving
+ * @param lost some of the shards that count on its vote, but whose replicas are halted or empty
  */
 record Advertisement(
         int count,
@@ -33,7 +34,8 @@ record Advertisement(
         boolean votes,
         List<Integer> full,
         long copiedBytes,
-        long totalBytes) {
+        long totalBytes,
+        List<Integer> lost) {
     /** All of a host's attributes share 2,048 bytes. */
     static final int MAX_FAILING = 8;
 
@@ -41,9 +43,9 @@ record Advertisement(
 
     String encode() {
         String text = encodeRequired() + (votes ? " 1" : " 0");
-        return full.isEmpty() && totalBytes == 0
+        return full.isEmpty() && totalBytes == 0 && lost.isEmpty()
                 ? text
-                : text + " " + text(full) + " " + copiedBytes + " " + totalBytes;
+                : text + " " + text(full) + " " + copiedBytes + " " + totalBytes + " " + text(lost);
     }
 
     /** Returns the fields that moves depend on. The others only explain the status. */
@@ -91,7 +93,8 @@ record Advertisement(
                             fields.length > 8 && fields[8].equals("1"),
                             copies ? shards(fields[9]) : List.of(),
                             copies ? Long.parseLong(fields[10]) : 0,
-                            copies ? Long.parseLong(fields[11]) : 0);
+                            copies ? Long.parseLong(fields[11]) : 0,
+                            fields.length > 12 ? shards(fields[12]) : List.of());
         } catch (IllegalArgumentException e) {
             return null;
         }

@@ -31,7 +31,7 @@ final class Advertiser {
         this.loop = loop;
     }
 
-    void advertise(boolean hasData, RaftGroup directory, @Nullable LocalShard offered) {
+    void advertise(boolean hasData, Directory directory, @Nullable LocalShard offered) {
         sample(offered);
         // The offered shard is first, because it gives way to the next only if it is listed.
         List<Integer> full =
@@ -49,14 +49,15 @@ final class Advertiser {
                         settings.replicas(),
                         host.identity().incarnation(),
                         hasData,
-                        incarnation(directory),
+                        incarnation(directory.group()),
                         offered == null ? -1 : offered.number,
                         offered == null ? null : incarnation(offered.group),
                         failing,
                         shards.all().stream().anyMatch(Advertiser::isStoredVoter),
                         full,
                         download == null ? 0 : download.transferredBytes(),
-                        download == null ? 0 : download.totalBytes());
+                        download == null ? 0 : download.totalBytes(),
+                        lost(directory.state()));
         String text = next.encode();
         if (!text.equals(advertised)) {
             try {
@@ -66,6 +67,24 @@ final class Advertiser {
             }
             advertised = text;
         }
+    }
+
+    private List<Integer> lost(@Nullable DirectoryState state) {
+        if (state == null || state.count() != settings.names().count()) {
+            return List.of();
+        }
+        return limit(
+                shards.all().stream()
+                        .filter(
+                                local ->
+                                        !local.leaving
+                                                && (local.group.status().role() == Role.HALTED
+                                                        || local.isSpare()))
+                        .map(local -> local.number)
+                        .filter(
+                                shard ->
+                                        state.report(shard) != null
+                                                && state.voters(shard).contains(loop.self())));
     }
 
     /** Every change is sent to all hosts, so the progress is read once per election timeout. */

@@ -170,7 +170,7 @@ final class Controller implements GroupManager {
 
     private void advertise(@Nullable LocalShard offered) {
         boolean hasData = startedWithShards || (directory.state() != null && refusal == null);
-        advertiser.advertise(hasData, directory.group(), offered);
+        advertiser.advertise(hasData, directory, offered);
     }
 
     /** Moves the shards that this host leads, and tells the directory what it does not know. */

@@ -37,12 +37,13 @@ final class ReadinessExemptions {
 
     /** Returns whether the replica waits to be added, and its shard does not count on this host. */
     boolean covers(LocalShard local) {
-        if (!local.isSpare() || awaitsDirectory()) {
+        if (!local.isSpare() || awaitsDirectory() || loop.managed().needsRepair(local.name())) {
             return false;
         }
         DirectoryState state = directory.state();
         if (state == null || local.number >= state.count()) {
-            return !local.isFailing();
+            // AMNESIA shows that this node was a voter, and nobody can say that it has left.
+            return !local.isFailing() && local.group.status().fault() == null;
         }
         Report report = state.report(local.number);
         List<NodeId> voters = state.voters(local.number);

@@ -172,7 +172,7 @@ final class StatusView {
 
     private ShardStatus.@Nullable Move shardMove(
             ShardStatus.Shard shard, @Nullable Report report, Layout layout) {
-        ShardStatus.Move unavailable = report == null ? null : withoutQuorum(shard);
+        ShardStatus.Move unavailable = report == null ? null : withoutQuorum(shard, layout);
         if (unavailable != null) {
             return unavailable;
         }
@@ -216,22 +216,35 @@ final class StatusView {
     }
 
     /**
-     * Counts hosts, so that an election raises no alarm. A leader that can report is believed,
-     * because it may reach hosts that this one does not.
+     * Counts voters, so that an election raises no alarm. Disconnected hosts do not count against a
+     * leader that can report, because it may reach hosts that this one does not.
      */
-    private ShardStatus.@Nullable Move withoutQuorum(ShardStatus.Shard shard) {
-        if (current && shard.leader() != null && hosts.of(shard.leader()) != null) {
+    private ShardStatus.@Nullable Move withoutQuorum(ShardStatus.Shard shard, Layout layout) {
+        boolean hasLeader = current && shard.leader() != null && hosts.of(shard.leader()) != null;
+        List<NodeId> absent = new ArrayList<>();
+        List<NodeId> lost = new ArrayList<>();
+        for (NodeId voter : shard.voters()) {
+            Advertisement theirs = hosts.of(voter);
+            if (theirs == null && !hasLeader) {
+                absent.add(voter);
+            } else if (theirs != null
+                    && theirs.lost().contains(shard.number())
+                    && !restored
+                    && !hasOtherDisk(voter, layout)) {
+                lost.add(voter);
+            }
+        }
+        if (2 * (absent.size() + lost.size()) < shard.voters().size()) {
             return null;
         }
-        List<NodeId> absent =
-                shard.voters().stream().filter(voter -> hosts.of(voter) == null).toList();
-        return 2 * absent.size() < shard.voters().size()
-                ? null
-                : move(
-                        shard,
-                        ShardStatus.Reason.NO_LEADER,
-                        "no quorum of its voters %s is connected; %s are missing"
-                                .formatted(shard.voters(), absent));
+        String detail =
+                "no quorum of its voters "
+                        + shard.voters()
+                        + (lost.isEmpty()
+                                ? " is connected"
+                                : " runs; the replicas on " + lost + " are halted or empty")
+                        + (absent.isEmpty() ? "" : "; " + absent + " are missing");
+        return move(shard, ShardStatus.Reason.NO_LEADER, detail);
     }
 
     List<ShardStatus.Copy> copies() {

@@ -195,6 +195,51 @@ class LostQuorumTest {
         assertThat(hosts.all()).noneMatch(hosts::isReady);
     }
 
+    private String notReady(String node) {
+        return hosts.host(node).health().notReady().toString();
+    }
+
+    @Test
+    void emptyReplicaOfAVoterCountsWithoutTheDirectory() throws IOException {
+        hosts.found(3).pass(3000);
+        hosts.drop("n1", 0);
+        hosts.drop("n2", 0);
+        hosts.heal();
+        hosts.pass(10_000);
+        hosts.drop("n1", -1);
+        hosts.drop("n2", -1);
+        hosts.heal();
+        hosts.pass(15_000);
+
+        assertThat(hosts.leader(1)).isNotNull();
+        assertThat(hosts.all()).as("%s", hosts).noneMatch(hosts::isReady);
+    }
+
+    @Test
+    void restartedReceiverFirstWaitsForTheDirectory() throws IOException {
+        loseQuorum(true, 0);
+        String node = receivers.get(0);
+        hosts.isolate(List.of(node));
+        restart(node);
+
+        hosts.pass(hosts.options.electionTimeout().toMillis());
+        assertThat(notReady(node)).contains("s-0-of-2");
+        hosts.pass(10_000);
+        assertThat(notReady(node)).doesNotContain("s-0-of-2");
+    }
+
+    @Test
+    void hostWithOnlySpareReplicasNeedsTheDirectory() throws IOException {
+        loseQuorum(true, 0);
+        String node = receivers.get(0);
+        hosts.drop(node, 1);
+        hosts.isolate(List.of(node));
+        hosts.start(node);
+        hosts.pass(10_000);
+
+        assertThat(notReady(node)).contains("s-directory").doesNotContain("s-0-of-2");
+    }
+
     @Test
     void hostsThatStartBeforeTheDirectoryIsRecoveredJoinIt() throws IOException {
         hosts.found(3);

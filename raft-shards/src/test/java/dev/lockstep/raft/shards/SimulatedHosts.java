@@ -220,6 +220,17 @@ final class SimulatedHosts {
         start(node);
     }
 
+    /** Stops a host and deletes a shard's log, like {@code drop-group}. */
+    void drop(String node, int shard) throws IOException {
+        RaftGroup group = host(node).group(groupName(shard));
+        invariants.destroyed(Set.of(group.localReplica().orElseThrow()));
+        crash(node);
+        try (LogStore store =
+                storage(machines.get(node)).open(new ClusterId(cluster), NodeId.of(node))) {
+            store.remove(group.id());
+        }
+    }
+
     List<String> all() {
         return List.copyOf(machines.keySet());
     }

@@ -90,6 +90,86 @@ class StatusTest {
         hosts.settle("n1");
     }
 
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void shardThatTwoVotersDroppedHasNoLeader(boolean keepsLeader, boolean quiescent)
+            throws IOException {
+        SimulatedHosts hosts = new SimulatedHosts(8, 2);
+        if (quiescent) {
+            hosts.options = RaftOptions.defaults().with().sleepAfter(Duration.ofSeconds(2)).build();
+        }
+        hosts.found(3).pass(8000);
+        String leader = hosts.leader(0).status().node().value();
+        String survivor =
+                hosts.all().stream()
+                        .filter(node -> node.equals(leader) == keepsLeader)
+                        .findFirst()
+                        .orElseThrow();
+        for (String node : hosts.all()) {
+            if (!node.equals(survivor)) {
+                hosts.drop(node, 0);
+            }
+        }
+        hosts.heal();
+        hosts.pass(15_000);
+
+        for (String node : hosts.all()) {
+            assertThat(moves(hosts, node))
+                    .as("%s", hosts)
+                    .singleElement()
+                    .matches(move -> move.shard() == 0 && move.reason() == Reason.NO_LEADER);
+        }
+    }
+
+    @Test
+    void differingLearnerStaysUnreadyWithoutALeader() {
+        SimulatedHosts hosts = new SimulatedHosts(9, 1);
+        hosts.set =
+                node -> Shards.builder("s", 1).machine(group -> hashing(node.equals("n6") ? 2 : 1));
+        hosts.found(5).add(6, 6);
+        hosts.join(hosts.leader(0).propose(Payload.of(7)));
+        List<String> voters =
+                hosts.shards("n1").status().shards().get(0).voters().stream()
+                        .map(NodeId::value)
+                        .toList();
+        hosts.join(hosts.shards("n1").setHosts(List.of(voters.get(0), voters.get(1), "n6")));
+        hosts.pass(15_000);
+        assertThat(hosts.isReady("n6")).isFalse();
+
+        voters.forEach(hosts::crash);
+        hosts.pass(10_000);
+
+        assertThat(hosts.host("n6").health().notReady().toString()).contains("s-0-of-1");
+    }
+
+    @Test
+    void learnerThatReplacesALostVoterStaysUnreadyWithoutALeader() throws IOException {
+        SimulatedHosts hosts = new SimulatedHosts(10, 1);
+        hosts.options =
+                RaftOptions.defaults().with().keptLogBytes(0).snapshotChunkBytes(64 << 10).build();
+        hosts.set = node -> Shards.builder("s", 1).machine(group -> new Bulky());
+        hosts.found(3);
+        for (int round = 0; round < 2; round++) {
+            hosts.join(hosts.leader(0).propose(Payload.of(7)));
+            hosts.pass(1000);
+            nodes(1, 3).forEach(node -> hosts.join(hosts.host(node).group("s-0-of-1").snapshot()));
+        }
+        hosts.network.setBandwidth(STATE_BYTES / 16);
+        hosts.drop("n3", 0);
+        hosts.start("n3");
+        hosts.await(
+                "n3 is a learner",
+                () -> !hosts.shards("n1").status().shards().get(0).learners().isEmpty());
+
+        hosts.crash("n2");
+        hosts.crash("n3");
+        hosts.pass(5000);
+        hosts.start("n3");
+        hosts.pass(15_000);
+
+        assertThat(hosts.host("n3").health().notReady().toString()).contains("s-0-of-1");
+    }
+
     @Test
     void electionsOfARollingRestartBlockNoShard() {
         SimulatedHosts hosts = new SimulatedHosts(2, 4).found(4);
@@ -228,10 +308,22 @@ class StatusTest {
         UUID id = new UUID(0, 1);
         var now =
                 new Advertisement(
-                        4, 3, id, true, null, 2, id, List.of(1, 2), true, List.of(2), 5, 9);
+                        4,
+                        3,
+                        id,
+                        true,
+                        null,
+                        2,
+                        id,
+                        List.of(1, 2),
+                        true,
+                        List.of(2),
+                        5,
+                        9,
+                        List.of(3));
         String former = "4 3 %1$s 1 - 2 %1$s 1,2".formatted(id);
 
-        assertThat(now.encode()).isEqualTo(former + " 1 2 5 9");
+        assertThat(now.encode()).isEqualTo(former + " 1 2 5 9 3");
         assertThat(Advertisement.decode(now.encode())).isEqualTo(now);
         assertThat(Advertisement.decode(former).encode()).isEqualTo(former + " 0");
     }

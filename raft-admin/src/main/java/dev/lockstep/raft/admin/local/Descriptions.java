@@ -20,6 +20,7 @@ import dev.lockstep.raft.model.SnapshotTransfer;
 import dev.lockstep.raft.node.GroupReport;
 import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.MemoryStatus;
+import dev.lockstep.raft.runtime.health.ShardRemedies;
 import dev.lockstep.raft.spi.Clock;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -138,7 +139,7 @@ public final class Descriptions {
                 fault.code().name(),
                 group,
                 fault.message(),
-                RecentError.remedyFor(fault.code().name()),
+                ShardRemedies.ofFault(fault.code().name(), group),
                 true,
                 Clock.SYSTEM.wallMillis(),
                 groups);
@@ -169,7 +170,7 @@ public final class Descriptions {
                 error.code(),
                 group == null ? null : group.name(),
                 error.message(),
-                RecentError.remedyFor(error.code()),
+                ShardRemedies.ofFault(error.code(), group == null ? null : group.name()),
                 false,
                 error.atMillis(),
                 error.times());

@@ -1,12 +1,15 @@
 package dev.lockstep.raft.runtime.health;
 
 import dev.lockstep.raft.model.HostFinding;
+import dev.lockstep.raft.model.RecentError;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Corrects the remedies that name {@code lockstep members}, which refuses a shard set's groups. */
 public final class ShardRemedies {
     private static final String COMMAND = " with 'lockstep shards hosts'.";
+    private static final Pattern SET_GROUP = Pattern.compile(".+-([0-9]+-of-[0-9]+|directory)");
 
     private ShardRemedies() {}
 
@@ -17,7 +20,10 @@ public final class ShardRemedies {
      */
     public static HostFinding adapt(HostFinding finding, boolean hasOtherGroups) {
         String usual = finding.remedy();
-        String own = usual != null && usual.contains("'lockstep members") ? remedy(finding) : null;
+        String own =
+                usual != null && usual.contains("'lockstep members")
+                        ? remedy(Objects.requireNonNullElse(finding.code(), finding.check()))
+                        : null;
         return own == null
                 ? finding
                 : new HostFinding(
@@ -29,8 +35,15 @@ public final class ShardRemedies {
                         hasOtherGroups ? usual + " For shards: " + own : own);
     }
 
-    private static @Nullable String remedy(HostFinding finding) {
-        return switch (Objects.requireNonNullElse(finding.code(), finding.check())) {
+    /** Returns a fault's remedy. Any group may be named like a shard, so the usual one stays. */
+    public static String ofFault(String code, @Nullable String group) {
+        String usual = RecentError.remedyFor(code);
+        String own = group != null && SET_GROUP.matcher(group).matches() ? remedy(code) : null;
+        return own == null ? usual : "For shards: " + own + " For other groups: " + usual;
+    }
+
+    private static @Nullable String remedy(String codeOrCheck) {
+        return switch (codeOrCheck) {
             case MemberChecks.NODES ->
                     "Start that node if it is down; otherwise run 'lockstep doctor' on it, and check the network. If it is gone for good, set a host list without it"
                             + COMMAND;
