@@ -176,6 +176,9 @@ final class MemberChange {
                         willBePromoted || members.joining().contains(node)
                                 ? cluster.comparisonWait(view, node)
                                 : Optional.empty();
+                if (wait.isPresent() && wait.get().reason().equals("DIFFERS")) {
+                    throw new CommandException(Exit.REFUSED, wait.get().detail());
+                }
                 if (wait.isEmpty()
                         && !members.joining().contains(node)
                         && peer.map(PeerInfo::caughtUp).orElse(view.isVoter(node))) {

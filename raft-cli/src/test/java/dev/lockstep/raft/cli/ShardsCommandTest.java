@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.lockstep.raft.admin.AdminServer;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.shards.Shards;
 import dev.lockstep.raft.spi.Command;
@@ -156,6 +158,7 @@ class ShardsCommandTest {
 
     @Test
     void commandsSayWhyADifferingReplicaGetsNoVote() throws Exception {
+        List<RaftGroup> plain = new ArrayList<>();
         cluster = new CounterCluster("c", OPTIONS, nodes(4));
         for (String node : nodes(4)) {
             RaftHost host =
@@ -165,6 +168,11 @@ class ShardsCommandTest {
                     .initialHosts(nodes(3))
                     .machine(group -> new Hashing(node.equals("n4") ? 2 : 1))
                     .start(host);
+            plain.add(
+                    host.open(
+                            "plain",
+                            nodes(3).stream().map(NodeId::of).toList(),
+                            new Hashing(node.equals("n4") ? 2 : 1)));
         }
         nodes(4).forEach(node -> shards(node).awaitReady().join());
         shards("n1").shard(0).propose(Payload.of(1)).join();
@@ -180,6 +188,10 @@ class ShardsCommandTest {
                                 assertThat(run("status").out())
                                         .contains("the learner n4 has a state that differs"));
         run("shards hosts n1,n2,n3").prints("is settled");
+
+        plain.get(0).awaitReady().join();
+        plain.get(0).propose(Payload.of(1)).join();
+        run("members add n4 -g plain").fails(3, "n4 has a state that differs");
     }
 
     private record Hashing(long hash) implements StateMachine {
