@@ -20,6 +20,7 @@ import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.slf4j.Logger;
 
@@ -40,7 +41,7 @@ final class EntryLoader {
     private final GroupContext context;
 
     /** One account for each read in progress. Confined to the core loop. */
-    private final List<MemoryBudget.Account> pages = new ArrayList<>(0);
+    private List<MemoryBudget.Account> pages = Collections.emptyList();
 
     private volatile boolean closed;
 
@@ -71,6 +72,7 @@ final class EntryLoader {
     private void load(Effect.Load effect, long termThen) {
         if (!closed) {
             MemoryBudget.Account page = context.coreLoop().budget().account(MemoryUse.APPLY);
+            pages = pages.isEmpty() ? new ArrayList<>() : pages;
             pages.add(page);
             readLoop.execute(() -> read(effect, termThen, page, pageBytes(effect)));
         }

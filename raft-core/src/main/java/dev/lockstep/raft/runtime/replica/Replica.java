@@ -229,7 +229,6 @@ public final class Replica implements GroupTurn.Owner {
                         replies);
         limitSessions(host.sessionMemory().newShare());
         loader = new EntryLoader(driver, memory, context, store, host.readLoop());
-        TimerGate timers = new TimerGate(driver, context, admin, releases);
         ReplicaResponder responder =
                 new ReplicaResponder(
                         driver,
@@ -268,7 +267,7 @@ public final class Replica implements GroupTurn.Owner {
                                 driver,
                                 proposals,
                                 admin,
-                                timers,
+                                releases,
                                 leader -> new LeaderDuties(leader, applier, publisher, autopilot))
                         .duties();
         housekeeping = new Housekeeping(driver, context, sender, logTime, duties, publisher);

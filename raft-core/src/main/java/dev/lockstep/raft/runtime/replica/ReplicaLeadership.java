@@ -13,6 +13,7 @@ import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.duty.LeaderDuties;
 import dev.lockstep.raft.runtime.duty.Leadership;
+import dev.lockstep.raft.runtime.proposal.MemberReleases;
 import dev.lockstep.raft.runtime.proposal.Proposal;
 import dev.lockstep.raft.runtime.proposal.TimerValidation;
 import dev.lockstep.raft.runtime.request.Completion;
@@ -27,21 +28,24 @@ final class ReplicaLeadership implements Leadership {
     private final CoreDriver driver;
     private final ReplicaProposals proposals;
     private final ReplicaAdmin admin;
-    private final TimerGate timers;
+    private final MemberReleases releases;
     private final LeaderDuties duties;
+
+    /** Null until a timer has been due, to keep idle groups small. */
+    private @Nullable TimerGate timers;
 
     ReplicaLeadership(
             GroupContext context,
             CoreDriver driver,
             ReplicaProposals proposals,
             ReplicaAdmin admin,
-            TimerGate timers,
+            MemberReleases releases,
             Function<Leadership, LeaderDuties> duties) {
         this.context = context;
         this.driver = driver;
         this.proposals = proposals;
         this.admin = admin;
-        this.timers = timers;
+        this.releases = releases;
         this.duties = duties.apply(this);
     }
 
@@ -120,6 +124,7 @@ final class ReplicaLeadership implements Leadership {
         TimerValidation validation = new TimerValidation();
         NotDone refusal = proposals.refusalOf(command, validation);
         if (refusal == null) {
+            timers = timers == null ? new TimerGate(driver, context, admin, releases) : timers;
             refusal = timers.refusal(command, validation);
             if (refusal != null && timers.hasJustAsked()) {
                 completion.notDone(refusal); // retried like a refusal, but not reported
