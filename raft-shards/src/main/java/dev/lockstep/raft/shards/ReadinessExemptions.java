@@ -42,7 +42,7 @@ final class ReadinessExemptions {
         }
         DirectoryState state = directory.state();
         if (state == null || local.number >= state.count()) {
-            // AMNESIA shows that this node was a voter, and nobody can say that it has left.
+            // AMNESIA shows that this node was a voter, and no report shows that it has left.
             return !local.isFailing() && local.group.status().fault() == null;
         }
         Report report = state.report(local.number);
