@@ -315,7 +315,7 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      * <p>A node added as a voter starts as a learner and is promoted automatically when it has
      * caught up and its state has been compared, possibly long after the future completes. Use
      * {@link #awaitVoter} to wait for the promotion, and {@link #promotionWaits} to see what delays
-     * it.
+     * it. A change that promotes a learner waits for that comparison, even beyond its timeout.
      *
      * @param change the steps to apply
      * @return a future that completes with the resulting configuration once it is committed. It

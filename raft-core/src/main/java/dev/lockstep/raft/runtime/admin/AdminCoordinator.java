@@ -126,11 +126,14 @@ public final class AdminCoordinator {
      * Starts a membership change for a local caller.
      *
      * @param untilNanos the deadline for completing the waiter
+     * @param outlastsComparison whether the change starts again, with a new deadline, if it still
+     *     waits for a learner's comparison. Automatic changes do not, because their reason can end
      * @param stopped the fault that halted the replica, or null if it is running
      */
     public void change(
             MembershipChange change,
             long untilNanos,
+            boolean outlastsComparison,
             Waiter<Configuration> waiter,
             @Nullable Fault stopped) {
         long id = replica.nextId();
@@ -154,7 +157,13 @@ public final class AdminCoordinator {
                 () -> {
                     pending.forget(probe.id());
                     pending.forget(id);
-                    changes().abandon(id, deadlinePassed());
+                    if (outlastsComparison && changes().awaitsComparison(id)) {
+                        changes().forget(id);
+                        long timeoutNanos = replica.options().proposalTimeout().toNanos();
+                        change(change, loop.clock().nanoTime() + timeoutNanos, true, waiter, null);
+                    } else {
+                        changes().abandon(id, deadlinePassed());
+                    }
                 });
     }
 

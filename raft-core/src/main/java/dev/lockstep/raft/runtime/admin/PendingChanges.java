@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.MembershipFormat;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.peer.PeerRequest;
@@ -98,6 +99,17 @@ final class PendingChanges {
                 .filter(each -> !each.isInFlight() && each.mayRetry(nowNanos))
                 .map(each -> each.request.id())
                 .toList();
+    }
+
+    /**
+     * Returns whether the caller still waits, and a learner's comparison delayed the last attempt.
+     */
+    boolean awaitsComparison(long id) {
+        Pending pending = waiting.get(id);
+        return pending != null
+                && !pending.mayHaveStarted()
+                && !pending.waiter.future().isDone()
+                && pending.refusal.contains(PromotionWait.COMPARING.description());
     }
 
     boolean anyInFlight() {

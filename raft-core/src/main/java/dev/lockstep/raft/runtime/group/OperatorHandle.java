@@ -169,7 +169,8 @@ public final class OperatorHandle {
         return submit(
                 quorumCall(),
                 true,
-                (open, waiter) -> open.admin().change(change, untilNanos, waiter));
+                (open, waiter) ->
+                        open.admin().change(change, untilNanos, !group.isManaged(), waiter));
     }
 
     private <T> PendingCall<T> newCall() {

@@ -109,6 +109,12 @@ public final class SimulatedHosts {
         }
     }
 
+    /** Returns a function with which a state machine spends virtual time. */
+    public Consumer<Duration> sleeper() {
+        time.allowSleep();
+        return duration -> time.sleep(duration.toNanos());
+    }
+
     public void pass(long millis) {
         time.runFor(Duration.ofMillis(millis).toNanos());
     }

@@ -3,6 +3,7 @@ package dev.lockstep.raft.testkit.runtime.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
@@ -26,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
@@ -333,6 +335,62 @@ class PromotionSimulationTest {
 
         assertThatThrownBy(() -> change(MembershipChange.builder().promote(node)))
                 .hasMessageContaining("differs");
+    }
+
+    private CompletableFuture<Configuration> promoteDuringALongHash(String caller) {
+        start(3, 1);
+        hashMillis = 35_000;
+        String node = cluster.add();
+        change(MembershipChange.builder().addLearner(node));
+        var promotion =
+                group.on(caller).changeMembers(MembershipChange.builder().promote(node).build());
+        pass(12_000);
+        assertThat(promotion).isNotDone();
+        return promotion;
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"n1", "n2", "n4"})
+    void promotionOutlastsTheProposalTimeout(String caller) {
+        var promotion = promoteDuringALongHash(caller);
+
+        pass(23_000 + PROMPT_MILLIS);
+        assertThat(promotion).isCompleted();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"n4", "n1 n3"})
+    void waitingPromotionFailsWithoutItsLearnerOrAQuorum(String lost) {
+        var promotion = promoteDuringALongHash("n2");
+        List.of(lost.split(" ")).forEach(cluster::kill);
+
+        pass(20_000);
+        assertThat(promotion).isCompletedExceptionally();
+    }
+
+    @Test
+    void cancelledPromotionEndsAtItsTimeout() {
+        SimulatedHosts hosts = new SimulatedHosts();
+        sleeper = hosts.sleeper();
+        Consumer<RaftHost.Builder> settings =
+                builder ->
+                        builder.peers("n1=n1:1", "n2=n2:1", "n3=n3:1", "n4=n4:1").options(OPTIONS);
+        RaftGroup first = hosts.start("n1", new Counter(), settings);
+        hosts.start("n2", new Counter(), settings);
+        hosts.start("n3", null, settings);
+        hosts.await(first.propose(ONE));
+        hosts.lead("n1");
+        hashMillis = 15_000;
+        hosts.start("n4", new Counter(), settings);
+        hosts.await(first.changeMembers(MembershipChange.builder().addLearner("n4").build()));
+        var promotion = first.changeMembers(MembershipChange.builder().promote("n4").build());
+        hosts.pass(2_000);
+
+        promotion.cancel(false);
+        hosts.pass(30_000);
+
+        assertThat(first.promotionWaits()).isEmpty();
+        assertThat(first.members().membership().learners()).hasSize(1);
     }
 
     static IntStream seeds() {
