@@ -4,6 +4,7 @@ import dev.lockstep.raft.benchmarks.replication.adapter.Feature;
 import dev.lockstep.raft.benchmarks.replication.adapter.Product;
 import dev.lockstep.raft.benchmarks.replication.adapter.StoreMode;
 import dev.lockstep.raft.benchmarks.replication.load.Load;
+import dev.lockstep.raft.benchmarks.replication.load.Route;
 import dev.lockstep.raft.benchmarks.replication.report.Scenario;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +49,8 @@ record Cell(Suite suite, Load load, int groups, @Nullable StoreMode store) {
     Scenario scenario() {
         if (store != null) {
             String reads = store == StoreMode.UPDATE ? "read" : store + "-read";
-            return new Scenario(suite + "-" + (load.isRead() ? reads : store), load.label());
+            String writes = store + (load.route() == Route.SKEWED ? "-skewed" : "");
+            return new Scenario(suite + "-" + (load.isRead() ? reads : writes), load.label());
         }
         return new Scenario(
                 suite.requires() == Feature.GROUPS ? groups + "-" + suite : suite.toString(),

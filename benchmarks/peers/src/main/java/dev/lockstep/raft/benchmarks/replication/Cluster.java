@@ -111,7 +111,7 @@ final class Cluster implements AutoCloseable {
     Measurement run(Load load, Duration length) throws IOException, InterruptedException {
         List<ChildJvm> sources =
                 switch (load.route()) {
-                    case LEADER, SESSION -> List.of(leader());
+                    case LEADER, SKEWED, SESSION -> List.of(leader());
                     case FOLLOWER ->
                             List.of(nodes.get((nodes.indexOf(leader()) + 1) % nodes.size()));
                     case SPREAD, GROUP_LEADERS -> nodes;

@@ -150,8 +150,10 @@ final class Plan {
     }
 
     private Stream<Cell> storeCells(StoreMode store) {
-        Stream<Load> pointReads = store.reads() ? loads(Suite.READS) : Stream.empty();
-        return Stream.concat(loads(Suite.ROCKSDB), pointReads)
+        Stream<Load> skewed = loads(Suite.ROCKSDB).map(load -> load.via(Route.SKEWED));
+        Stream<Load> further =
+                store.reads() ? Stream.concat(skewed, loads(Suite.READS)) : Stream.empty();
+        return Stream.concat(loads(Suite.ROCKSDB), further)
                 .map(load -> new Cell(Suite.ROCKSDB, load, 1, store));
     }
 

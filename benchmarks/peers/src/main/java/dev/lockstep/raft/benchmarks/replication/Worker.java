@@ -96,6 +96,7 @@ public final class Worker {
                         : () -> adapter.readRow(Payloads.randomEarlierSequence());
         return switch (load.route()) {
             case LEADER -> run(load, load.isRead() ? read : write, millis);
+            case SKEWED -> run(load, () -> adapter.write(Payloads.nextSkewed(bytes)), millis);
             case SESSION -> run(load, () -> adapter.writeInSession(Payloads.next(bytes)), millis);
             case FOLLOWER -> run(load, forward, millis);
             case SPREAD -> {

@@ -33,4 +33,9 @@ public final class Payloads {
         ByteBuffer.wrap(command).putLong(sequence);
         return command;
     }
+
+    /** Returns a command that repeats the first eight bytes, and so the key, of an early one. */
+    public static byte[] nextSkewed(int bytes) {
+        return ByteBuffer.wrap(next(bytes)).putLong(Zipf.next(ThreadLocalRandom.current())).array();
+    }
 }

@@ -3,6 +3,8 @@ package dev.lockstep.raft.benchmarks.replication.load;
 /** The nodes at which a load arrives, and the call that it uses. */
 public enum Route {
     LEADER,
+    /** At the leader, with keys of a {@link Zipf} distribution. */
+    SKEWED,
     /** At the leader, in client sessions. */
     SESSION,
     FOLLOWER,
