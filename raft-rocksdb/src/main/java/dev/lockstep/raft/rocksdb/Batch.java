@@ -31,6 +31,9 @@ final class Batch implements RowSource {
     /** Null until a command has written a row without reading it. */
     private @Nullable RowHashCache recentHashes;
 
+    /** Null unless the running command has written. */
+    private @Nullable UndoLog undo;
+
     /** Null unless the database has passed its check. */
     private volatile @Nullable CheckedTables checked;
 
@@ -152,6 +155,9 @@ final class Batch implements RowSource {
     }
 
     void replace(byte[] key, long oldHash, byte @Nullable [] value) {
+        if (undo == null) {
+            undo = new UndoLog(hash, pendingBytes);
+        }
         if (hashesRows) {
             long newHash = RowHash.of(key, value);
             hash += newHash - oldHash;
@@ -159,8 +165,39 @@ final class Batch implements RowSource {
                 recentHashes.put(key, newHash);
             }
         }
-        changes.put(key, Optional.ofNullable(value));
+        Optional<byte[]> earlier = changes.put(key, Optional.ofNullable(value));
+        if (earlier == null) {
+            undo.added(key);
+        } else {
+            undo.replaced(key, earlier);
+        }
         pendingBytes += CHANGE_OVERHEAD_BYTES + key.length + (value == null ? 0 : value.length);
+    }
+
+    /** Discards the writes since the last {@link #endCommand}. */
+    void rollBack() {
+        if (undo != null) {
+            hash = undo.hash;
+            pendingBytes = undo.pendingBytes;
+            undo.undo(changes, this::onUndone);
+            undo = null;
+        }
+        if (checked != null) {
+            checked.rollBack();
+        }
+    }
+
+    private void onUndone(byte[] key) {
+        if (recentHashes != null) {
+            recentHashes.put(key, RowHashCache.UNKNOWN);
+        }
+    }
+
+    void endCommand() {
+        if (checked != null) {
+            checked.endCommand();
+        }
+        undo = null;
     }
 
     /** Returns an upper estimate of the heap that the changes hold. */

@@ -65,6 +65,7 @@ final class CheckedTables {
                             checked.unreadable,
                             check.run()));
         }
+        checked.unreadable.keep();
         return checked;
     }
 
@@ -80,6 +81,15 @@ final class CheckedTables {
         }
     }
 
+    /** Withdraws the findings on rows that the running command has written. */
+    void rollBack() {
+        unreadable.rollBack();
+    }
+
+    void endCommand() {
+        unreadable.keep();
+    }
+
     /** Notes that the changes have been written, together with the unsaved records. */
     void onCommit(Map<byte[], Optional<byte[]>> changes) {
         unsaved.clear();
@@ -91,6 +101,7 @@ final class CheckedTables {
     void saveSamples(Database database, RowSource rows) throws IOException {
         if (hasChangedSinceSample && !recorders.isEmpty()) {
             recorders.values().forEach(recorder -> recorder.sample(rows));
+            unreadable.keep();
             database.writeTableRecords(unsaved);
             unsaved.clear();
             hasChangedSinceSample = false;

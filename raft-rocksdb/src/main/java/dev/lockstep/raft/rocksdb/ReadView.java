@@ -151,7 +151,7 @@ public sealed class ReadView permits Transaction {
         }
     }
 
-    private void checkValid() {
+    final void checkValid() {
         if (!Thread.currentThread().equals(owner)) {
             throw new IllegalStateException(
                     "a view or transaction is valid only in the call that received it, and on its thread");

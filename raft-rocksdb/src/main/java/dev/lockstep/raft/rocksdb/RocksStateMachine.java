@@ -138,7 +138,7 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
         try {
             return apply(command, transaction);
         } finally {
-            transaction.end();
+            transaction.finish();
         }
     }
 

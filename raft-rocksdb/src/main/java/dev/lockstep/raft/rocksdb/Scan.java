@@ -34,12 +34,18 @@ final class Scan {
     }
 
     @Nullable Row<byte[], byte[]> next() {
+        KeyRange unread = remaining;
         while (true) {
             Row<byte[], byte[]> row = peekStored();
             var change = peekChange();
             if (change == null || (row != null && precedes(row.key(), change.getKey()))) {
                 if (row != null) {
                     advancePast(row.key());
+                } else {
+                    // Another replica may have committed the skipped deletions, and not passed
+                    // them.
+                    remaining = unread;
+                    exhausted = unread.isEmpty();
                 }
                 return row;
             }

@@ -1,8 +1,12 @@
 package dev.lockstep.raft.rocksdb;
 
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.PublishedEvent;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The reads and writes of one command. Reads see all earlier writes, and a running scan sees writes
@@ -13,6 +17,9 @@ public final class Transaction extends ReadView {
     private final Batch batch;
     private final Command entry;
     private final EventSink events;
+
+    /** The events that wait for the end of the command. Null while there is none. */
+    private @Nullable List<PublishedEvent> held;
 
     Transaction(DeclaredTables tables, Batch batch, Command entry, EventSink events) {
         super(tables, batch, batch.changes());
@@ -28,7 +35,41 @@ public final class Transaction extends ReadView {
 
     /** Returns the sink that publishes the command's events to subscribers. */
     public EventSink events() {
-        return events;
+        return this::hold;
+    }
+
+    private void hold(String topic, Payload data) {
+        checkValid();
+        if (held == null) {
+            held = new ArrayList<>();
+        }
+        // The command may reuse the array.
+        held.add(new PublishedEvent(topic, Payload.wrap(data.toByteArray())));
+    }
+
+    /**
+     * Discards this command's writes and events so far. The command goes on: it can read and write
+     * again, and returns its result. Earlier commands are not affected.
+     *
+     * <p>Roll back only for a reason that every replica sees, such as a broken rule. An exception
+     * that escapes the command still halts the replica, and so does a failure of the store, even if
+     * the command catches it.
+     *
+     * @since 0.7
+     */
+    public void rollback() {
+        checkValid();
+        batch.rollBack();
+        held = null;
+    }
+
+    /** Ends the command, and publishes its events. */
+    void finish() {
+        batch.endCommand();
+        end();
+        if (held != null) {
+            held.forEach(event -> events.publish(event.topic(), event.data()));
+        }
     }
 
     /** Inserts or replaces a row of {@link Table#RAW}. */

@@ -20,6 +20,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -168,6 +169,22 @@ class FullVolumeTest {
         free();
         machine = ScriptedMachine.opened(volume.resolve("store"));
         assertThat(machine.contents()).isEqualTo("synced");
+    }
+
+    @Test
+    void storeMatchesTheModelThroughAFullDisk() throws Exception {
+        ModelReplica replica = new ModelReplica(machine, 1);
+        Runnable commands = () -> IntStream.range(0, 50).forEach(each -> replica.applyNext());
+        commands.run();
+        fill(0);
+        assertThatThrownBy(replica::sync).isInstanceOf(StoreFullException.class);
+        commands.run();
+        assertThatThrownBy(replica::sync).isInstanceOf(StoreFullException.class);
+        commands.run();
+        free();
+        repeat(replica::sync);
+        replica.crash();
+        replica.checkHash();
     }
 
     private long manifestBytes() throws IOException {

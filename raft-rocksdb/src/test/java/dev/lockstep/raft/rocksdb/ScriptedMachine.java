@@ -3,6 +3,7 @@ package dev.lockstep.raft.rocksdb;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.Note;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -38,8 +39,12 @@ final class ScriptedMachine extends RocksStateMachine<Payload, Payload, Payload>
     }
 
     void run(Consumer<Transaction> command) {
+        run(command, EventSink.DISCARD);
+    }
+
+    void run(Consumer<Transaction> command, EventSink events) {
         script = command;
-        apply(new Command(new LogPosition(1, 1), 0, Payload.EMPTY));
+        apply(new Command(new LogPosition(1, 1), 0, Payload.EMPTY), events);
     }
 
     void store(String value, long note) throws IOException {
