@@ -3,6 +3,7 @@ package dev.lockstep.raft.rocksdb;
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.rocksdb.TableRecord.Coverage;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,9 @@ final class CheckedTables {
 
     /** The records for the next commit. An empty value is a deletion. */
     private final Map<String, Optional<String>> unsaved = new HashMap<>();
+
+    /** The recorders of the tables that the running command has written. */
+    private final List<TableRecorder> written = new ArrayList<>();
 
     private boolean hasChangedSinceSample;
 
@@ -65,7 +69,6 @@ final class CheckedTables {
                             checked.unreadable,
                             check.run()));
         }
-        checked.unreadable.keep();
         return checked;
     }
 
@@ -74,6 +77,9 @@ final class CheckedTables {
         if (recorder == null) {
             return;
         }
+        if (!written.contains(recorder)) {
+            written.add(recorder);
+        }
         if (declared.contains(table)) {
             recorder.onPut(key, value);
         } else {
@@ -81,13 +87,13 @@ final class CheckedTables {
         }
     }
 
-    /** Withdraws the findings on rows that the running command has written. */
     void rollBack() {
-        unreadable.rollBack();
+        written.forEach(TableRecorder::forgetCommand);
     }
 
     void endCommand() {
-        unreadable.keep();
+        written.forEach(TableRecorder::endCommand);
+        written.clear();
     }
 
     /** Notes that the changes have been written, together with the unsaved records. */
@@ -101,7 +107,6 @@ final class CheckedTables {
     void saveSamples(Database database, RowSource rows) throws IOException {
         if (hasChangedSinceSample && !recorders.isEmpty()) {
             recorders.values().forEach(recorder -> recorder.sample(rows));
-            unreadable.keep();
             database.writeTableRecords(unsaved);
             unsaved.clear();
             hasChangedSinceSample = false;

@@ -54,6 +54,7 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
     private final Path checkpoints;
     private final Store store;
     private final boolean hashesRows;
+    private final HeldEvents heldEvents = new HeldEvents();
 
     /** Null until first used, because a subclass sets its fields after this constructor. */
     private volatile @Nullable DeclaredTables tables;
@@ -134,7 +135,8 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
 
     @Override
     protected final R apply(C command, Command entry, EventSink events) {
-        Transaction transaction = new Transaction(tables(), store.batch(), entry, events);
+        Transaction transaction = new Transaction(tables(), store.batch(), entry, heldEvents);
+        heldEvents.begin(events);
         try {
             return apply(command, transaction);
         } finally {

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.rocksdb;
 
 import dev.lockstep.raft.rocksdb.TableRecord.Coverage;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,6 +31,11 @@ final class TableRecorder {
     /** Whether the application writes rows in an encoding that it has not declared. */
     private boolean hasOtherEncoding;
 
+    // What the running command has written. It counts only if the command does not roll back.
+    private final List<Row<byte[], byte[]>> trials = new ArrayList<>();
+    private boolean writesOtherEncoding;
+    private long runningPuts;
+
     private long puts;
     private long slotsUsed;
 
@@ -51,15 +57,18 @@ final class TableRecorder {
 
     /** Notes a row that one of the declared tables has encoded. */
     void onPut(byte[] key, byte[] value) {
-        puts++;
-        if (!hasOtherEncoding && (puts <= RowEvidence.SLOTS || puts % PUTS_PER_TRIAL == 0)) {
-            var row = new Row<>(key, value);
-            boolean isDecoded = decodes(row);
-            String outcome = RowEvidence.outcomeWithKey(row, isDecoded);
-            unsaved.put(RowEvidence.slotName(name, slotsUsed++), Optional.of(outcome));
-            if (isDecoded && puts >= RowEvidence.SLOTS && value.length <= RowSample.MAX_BYTES) {
-                unsaved.put(name + RowEvidence.EXAMPLE, Optional.of(RowEvidence.exampleOf(row)));
-            }
+        long number = puts + ++runningPuts;
+        if (!hasOtherEncoding && (number <= RowEvidence.SLOTS || number % PUTS_PER_TRIAL == 0)) {
+            trials.add(new Row<>(key, value));
+        }
+    }
+
+    private void saveTrial(Row<byte[], byte[]> row) {
+        boolean isDecoded = decodes(row);
+        String outcome = RowEvidence.outcomeWithKey(row, isDecoded);
+        unsaved.put(RowEvidence.slotName(name, slotsUsed++), Optional.of(outcome));
+        if (isDecoded && puts >= RowEvidence.SLOTS && row.value().length <= RowSample.MAX_BYTES) {
+            unsaved.put(name + RowEvidence.EXAMPLE, Optional.of(RowEvidence.exampleOf(row)));
         }
     }
 
@@ -68,12 +77,30 @@ final class TableRecorder {
      * declared codecs do not read it, they do not show which rows the application reads.
      */
     void onUndeclaredPut(byte[] key, byte[] value) {
-        if (coverage != Coverage.SOME && RowFailure.of(tables, new Row<>(key, value)) != null) {
+        if (coverage != Coverage.SOME && !writesOtherEncoding) {
+            writesOtherEncoding = RowFailure.of(tables, new Row<>(key, value)) != null;
+        }
+    }
+
+    /** Records the rows that have been noted. */
+    void endCommand() {
+        puts += runningPuts;
+        for (int i = 0; i < trials.size(); i++) {
+            saveTrial(trials.get(i));
+        }
+        if (writesOtherEncoding) {
             hasOtherEncoding = true;
             coverage = Coverage.SOME;
             saveCoverage();
             saveSample(null);
         }
+        forgetCommand();
+    }
+
+    void forgetCommand() {
+        trials.clear();
+        writesOtherEncoding = false;
+        runningPuts = 0;
     }
 
     /** Replaces the evidence by a sample of the stored rows. */

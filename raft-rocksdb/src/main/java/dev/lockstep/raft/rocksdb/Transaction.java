@@ -1,12 +1,8 @@
 package dev.lockstep.raft.rocksdb;
 
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.model.PublishedEvent;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
-import java.util.ArrayList;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The reads and writes of one command. Reads see all earlier writes, and a running scan sees writes
@@ -16,12 +12,9 @@ import org.jspecify.annotations.Nullable;
 public final class Transaction extends ReadView {
     private final Batch batch;
     private final Command entry;
-    private final EventSink events;
+    private final HeldEvents events;
 
-    /** The events that wait for the end of the command. Null while there is none. */
-    private @Nullable List<PublishedEvent> held;
-
-    Transaction(DeclaredTables tables, Batch batch, Command entry, EventSink events) {
+    Transaction(DeclaredTables tables, Batch batch, Command entry, HeldEvents events) {
         super(tables, batch, batch.changes());
         this.batch = batch;
         this.entry = entry;
@@ -35,16 +28,7 @@ public final class Transaction extends ReadView {
 
     /** Returns the sink that publishes the command's events to subscribers. */
     public EventSink events() {
-        return this::hold;
-    }
-
-    private void hold(String topic, Payload data) {
-        checkValid();
-        if (held == null) {
-            held = new ArrayList<>();
-        }
-        // The command may reuse the array.
-        held.add(new PublishedEvent(topic, Payload.wrap(data.toByteArray())));
+        return events;
     }
 
     /**
@@ -60,16 +44,14 @@ public final class Transaction extends ReadView {
     public void rollback() {
         checkValid();
         batch.rollBack();
-        held = null;
+        events.discard();
     }
 
     /** Ends the command, and publishes its events. */
     void finish() {
+        events.end();
         batch.endCommand();
         end();
-        if (held != null) {
-            held.forEach(event -> events.publish(event.topic(), event.data()));
-        }
     }
 
     /** Inserts or replaces a row of {@link Table#RAW}. */

@@ -6,12 +6,9 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,12 +32,8 @@ final class UnreadableRows {
 
     private final DeclaredTables declared;
     private final Path directory;
-    private final NavigableMap<byte[], Report> byKey =
-            new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+    private final Map<byte[], Report> byKey = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
     private final Set<String> loggedTables = new HashSet<>();
-
-    /** The reports at the last {@link #keep}, or null if none has been added since. */
-    private @Nullable Map<byte[], Report> kept;
 
     UnreadableRows(DeclaredTables declared, Path directory) {
         this.declared = declared;
@@ -63,20 +56,7 @@ final class UnreadableRows {
                             ? HostFinding.warning(CHECK, message, REMEDY)
                             : HostFinding.notChecked(CHECK, message + ". " + REMEDY);
             var row = failure.row();
-            kept = kept == null ? new TreeMap<>(byKey) : kept;
             byKey.put(row.key(), new Report(RowHash.of(row.key(), row.value()), finding));
-        }
-    }
-
-    void keep() {
-        kept = null;
-    }
-
-    /** Withdraws the reports since the last {@link #keep}. */
-    void rollBack() {
-        if (kept != null) {
-            byKey.keySet().retainAll(kept.keySet());
-            byKey.putAll(kept);
         }
     }
 

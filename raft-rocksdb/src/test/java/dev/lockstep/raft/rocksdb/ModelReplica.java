@@ -136,15 +136,19 @@ final class ModelReplica implements AutoCloseable {
 
     /** Loses all that RocksDB has not flushed, and continues from the index that is stored. */
     void crash() throws IOException, ReflectiveOperationException {
-        Field store = RocksStateMachine.class.getDeclaredField("store");
-        store.setAccessible(true);
-        ((Store) store.get(machine)).batch().database().discard();
+        databaseOf(machine).discard();
         var notes = machine.open();
         machine.checkData();
         int stored = notes.isEmpty() ? 0 : (int) notes.get(0).value().asLong();
         assertThat(stored).isBetween(syncedIndex, index());
         versions.subList(stored + 1, versions.size()).clear();
         assertThat(machine.contents()).isEqualTo(expectedContents());
+    }
+
+    static Database databaseOf(ScriptedMachine machine) throws ReflectiveOperationException {
+        Field store = RocksStateMachine.class.getDeclaredField("store");
+        store.setAccessible(true);
+        return ((Store) store.get(machine)).batch().database();
     }
 
     void installFrom(ModelReplica source) throws IOException {

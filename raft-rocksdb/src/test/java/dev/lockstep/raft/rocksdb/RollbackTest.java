@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.EventSink;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -70,7 +71,38 @@ class RollbackTest {
         machine.run(leaked::add);
 
         assertThatThrownBy(leaked.get(0)::rollback).isInstanceOf(IllegalStateException.class);
-        assertThatThrownBy(() -> leaked.get(0).events().publish("topic", Payload.EMPTY))
-                .isInstanceOf(IllegalStateException.class);
+    }
+
+    @Test
+    void sinkOfAnEarlierCommandBelongsToTheRunningOne() {
+        List<EventSink> sinks = new ArrayList<>();
+        List<String> published = new ArrayList<>();
+        machine.run(tx -> sinks.add(tx.events()));
+        machine.run(
+                tx -> {
+                    sinks.get(0).publish("discarded", Payload.EMPTY);
+                    tx.rollback();
+                    sinks.get(0).publish("kept", Payload.EMPTY);
+                },
+                (topic, data) -> published.add(topic));
+
+        assertThat(published).containsExactly("kept");
+    }
+
+    @Test
+    void discardedRowsLeaveNoEvidenceForTheNextRelease() throws Exception {
+        machine.commit(List.of());
+        var before = ModelReplica.databaseOf(machine).tableRecords();
+
+        machine.run(
+                tx -> {
+                    tx.put(PLANS, "readable", "free");
+                    tx.put(PLANS, "unreadable", "gold");
+                    tx.put(Table.of(PLANS.name(), Table.STRING, Table.LONG), "other encoding", 1L);
+                    tx.rollback();
+                });
+        machine.commit(List.of());
+
+        assertThat(ModelReplica.databaseOf(machine).tableRecords()).isNotEmpty().isEqualTo(before);
     }
 }
