@@ -140,6 +140,17 @@ class RestoreGroupTest {
     }
 
     @Test
+    void directoryWithDataIsRefusedAsTheTarget() throws IOException {
+        var before = Tool.files(root.resolve("n2"));
+        Result result =
+                run("restore-group @n1 --into @n2 --group sum --from @set1 --replace --yes");
+
+        assertThat(result.err()).contains("is not an empty directory");
+        assertThat(result.out()).doesNotContain("This will create");
+        assertThat(Tool.files(root.resolve("n2"))).isEqualTo(before);
+    }
+
+    @Test
     void backupOfAnotherClusterMustBeNamedAsSuch() throws IOException {
         open("elsewhere", "d").close();
         refuses("elsewhere", "--group sum --from @set1 --yes", "--from-cluster c");

@@ -337,6 +337,19 @@ class PromotionSimulationTest {
                 .hasMessageContaining("differs");
     }
 
+    @Test
+    void longRestoreDoesNotUseUpTheWait() {
+        start(1, 1);
+        misreadsSnapshots = true;
+        restoreMillis = 700_000;
+        String node = addVoter();
+        assertThat(votesWithin(node, 1_000)).isFalse();
+        pass(690_000);
+
+        assertThat(votesWithin(node, 15_000)).isFalse();
+        assertThat(waitOf(node)).isEqualTo(PromotionWait.DIFFERS);
+    }
+
     private CompletableFuture<Configuration> promoteDuringALongHash(String caller) {
         start(3, 1);
         hashMillis = 35_000;
