@@ -262,6 +262,7 @@ step_restore() {
 # Corrects an installation with a wrong image and too few machines, a restore that ended with no node restored, and
 # one that ended without the new name.
 step_mistakes() {
+    local pod
     uninstall
     helm install kv $chart -f deploy/tour/values.yaml --set image.tag=typo,antiAffinity=required >/dev/null
     await kubectl get pod kv-{0..2}
@@ -276,10 +277,11 @@ step_mistakes() {
     stop_pods
     upgrade --set restore.enabled=true --wait
     ! restore_volumes deploy/tour/values.yaml --cluster kv-empty || fail "a file that is no backup was restored"
+    # The refusal has left the data in place. Moving it imitates a restore that is killed before its last step.
+    for pod in kv-{0..2}; do kubectl exec "$pod" -- mv /data/raft /data/old-0; done
     stop_pods
     upgrade --set restore.enabled=false,cluster=kv-empty
-    started kv-1 kv-2
-    await logs_have kv-0 'has an unfinished restore'
+    started kv-{0..2}
     ! kubectl wait pod kv-1 --for condition=Ready --timeout 15s 2>/dev/null || fail "an empty cluster has started"
     [ "$(redis "$(address kv-1)" set empty 1)" != OK ] || fail "an empty cluster is writable"
 
