@@ -171,7 +171,10 @@ public final class BudgetBenchmark {
         }
     }
 
-    /** Also waits for compaction, which would otherwise count against the next measurement. */
+    /**
+     * Runs an action, and waits for compaction, which would otherwise count against the next
+     * measurement.
+     */
     private static Result ask(ChildJvm worker, Action action, Duration length)
             throws IOException, InterruptedException {
         worker.send(new BudgetWorker.Request(action, length.toMillis()));

@@ -50,7 +50,7 @@ public final class BudgetWorker {
         }
     }
 
-    /** Arguments: the case, and {@code fill} or {@code measure}. */
+    /** Runs a worker. The arguments are the case, and {@code fill} or {@code measure}. */
     public static void main(String[] arguments) throws Exception {
         BudgetCase shape = BudgetCase.named(arguments[0]);
         RequestLoop.serve(

@@ -45,7 +45,9 @@ public final class ShardsHost {
         shards = Shards.builder(NAME, SHARDS).machine(group -> new Counter()).start(host);
     }
 
-    /** Arguments: node id, directory, and the addresses of all hosts. */
+    /**
+     * Runs a host. The arguments are its node ID, its directory, and the addresses of all hosts.
+     */
     public static void main(String[] arguments) throws Exception {
         String[] peers = List.of(arguments).subList(2, arguments.length).toArray(String[]::new);
         RequestLoop.serveLines(

@@ -107,7 +107,10 @@ final class ResetCommand implements Runnable {
         }
     }
 
-    /** The node may be campaigning, or elected, before the old leader has heard of it. */
+    /**
+     * Returns whether the term is over. The node may be campaigning, or elected, before the old
+     * leader has heard of it.
+     */
     private static boolean hasTermEnded(Cluster cluster, String node, String group, long term) {
         GroupInfo now = cluster.group(group).detail().status();
         return now.leader() == null

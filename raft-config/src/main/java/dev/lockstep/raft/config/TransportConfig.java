@@ -49,7 +49,10 @@ record TransportConfig(NettyOptions options, @Nullable TlsOptions tls) {
         return new TransportConfig(options, settings.apply(Keys.TLS, credentials(settings)));
     }
 
-    /** Blank names of all files mean no TLS. {@link EmptiedGuards} has ruled out an accident. */
+    /**
+     * Returns whether all file names are blank, which means no TLS. {@link EmptiedGuards} has ruled
+     * out an accident.
+     */
     private static boolean filesAreCleared(Settings settings) {
         List<String> files =
                 Stream.of("tls.certificate", "tls.key", "tls.trusted", KEY_STORE, TRUST_STORE)

@@ -60,7 +60,10 @@ final class ReadinessScope {
         return group.machineType() == WitnessStateMachine.class;
     }
 
-    /** A witness has nothing to apply, so even an empty one catches up once it knows a leader. */
+    /**
+     * Returns whether the replica has caught up. A witness must also be a member, because even an
+     * empty one catches up once it knows a leader.
+     */
     static boolean hasServed(GroupHandle group) {
         return group.catchUp().hasCaughtUp()
                 && (!isWitnessReplica(group) || group.view().participation().isMember());
@@ -73,7 +76,10 @@ final class ReadinessScope {
                 && groups.stream().anyMatch(g -> required.test(g) && hasLoaded(g.view()));
     }
 
-    /** A pending group needs no vote yet, and a fault is a reason of its own. */
+    /**
+     * Returns whether the replica has loaded, and is neither pending nor faulty. A pending group
+     * needs no vote yet, and a fault is a reason of its own.
+     */
     private static boolean hasLoaded(GroupView view) {
         return !view.isPending()
                 && view.roleView().fault() == null

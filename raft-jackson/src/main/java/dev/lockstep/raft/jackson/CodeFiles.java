@@ -70,7 +70,10 @@ final class CodeFiles {
         return files.hashes.stream().mapToLong(Long::longValue).sum();
     }
 
-    /** The launcher has expanded any wildcards. An empty entry is the working directory. */
+    /**
+     * Adds the class path. The launcher has expanded any wildcards. An empty entry is the working
+     * directory.
+     */
     private void addClassPath() {
         String classPath = System.getProperty("java.class.path", "");
         if (classPath.isEmpty() && System.getProperty("jdk.module.main") != null) {
@@ -136,7 +139,7 @@ final class CodeFiles {
                                 .anyMatch(module -> loader.equals(module.getClassLoader())));
     }
 
-    /** A loader may define classes from places that it does not list. */
+    /** Adds the location of a class, which its loader may not list. */
     private void addSource(Class<?> type) {
         ClassLoader loader = type.getClassLoader();
         if (loader == null || type.getModule().isNamed()) {

@@ -87,7 +87,10 @@ record CodeLocation(long hash, List<String> classPath, @Nullable String problem)
         return urls;
     }
 
-    /** A manifest does not count, because it can hold the paths of one installation. */
+    /**
+     * Hashes an entry. A manifest does not count, because it can hold the paths of one
+     * installation.
+     */
     private static long hashOf(String name, long checksum) {
         return name.equalsIgnoreCase(JarFile.MANIFEST_NAME)
                 ? 0

@@ -97,7 +97,10 @@ final class Columns {
         return places.stream().map(Place::column).toList();
     }
 
-    /** A recursive level is divided completely or not at all, as its columns feed each other. */
+    /**
+     * Divides a place if it can. A recursive level is divided completely or not at all, as its
+     * columns feed each other.
+     */
     private boolean tryDivide(Place place) {
         if (!place.divisible() || place.column().steps != null) {
             return false;

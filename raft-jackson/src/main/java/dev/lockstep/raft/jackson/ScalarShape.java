@@ -249,7 +249,10 @@ final class ScalarShape<T> extends Shape {
         }
     }
 
-    /** Java 17 prints exponents beyond the range of an int, but does not parse them. */
+    /**
+     * Parses a decimal. Java 17 prints exponents beyond the range of an int, but does not parse
+     * them.
+     */
     private static BigDecimal decimal(String text) {
         int exponent = text.indexOf("E+");
         if (exponent < 0) {

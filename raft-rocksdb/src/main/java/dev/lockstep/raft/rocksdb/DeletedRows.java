@@ -101,7 +101,7 @@ final class DeletedRows {
             return rows;
         }
 
-        /** Must follow the last read. */
+        /** Releases the version. Call it after the last read. */
         void release() {
             version.release();
             released.add(this);

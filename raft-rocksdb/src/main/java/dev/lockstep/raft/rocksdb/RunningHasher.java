@@ -5,7 +5,10 @@ import java.util.function.LongSupplier;
 
 /** Offers a store's running hash for comparisons by time. */
 record RunningHasher(Store store) implements StateHasher {
-    /** Hosts of 0.5 have no hasher, and report the same value as their {@code stateHash}. */
+    /**
+     * Returns 0, because hosts of 0.5 have no hasher and report the same hash as their {@code
+     * stateHash}.
+     */
     @Override
     public long scheme() {
         return 0;

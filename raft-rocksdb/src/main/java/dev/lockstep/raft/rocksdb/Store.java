@@ -200,7 +200,9 @@ final class Store {
         deleteLater(StoreDirectory.discard(database));
     }
 
-    /** Deleting gigabytes can take seconds, for which the apply thread must not wait. */
+    /**
+     * Deletes files on another thread, because gigabytes would block the apply thread for seconds.
+     */
     private void deleteLater(Path files) {
         deletions =
                 deletions.thenRunAsync(

@@ -117,7 +117,7 @@ final class TableCheck {
         return earlier;
     }
 
-    /** Keys whose components or constants have moved may decode, but as other keys. */
+    /** Refuses keys whose components or constants have moved: they may decode as other keys. */
     private void refuseMovedKeys(TableRecord record) throws IOException {
         List<String> moves = List.of();
         for (RowFormat format : record.formats()) {

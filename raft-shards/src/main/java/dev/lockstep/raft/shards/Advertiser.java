@@ -87,7 +87,10 @@ final class Advertiser {
                                                 && state.voters(shard).contains(loop.self())));
     }
 
-    /** Every change is sent to all hosts, so the progress is read once per election timeout. */
+    /**
+     * Reads the download's progress only once per election timeout, because every change is sent to
+     * all hosts.
+     */
     private void sample(@Nullable LocalShard offered) {
         if (!Objects.equals(offered, sampled)) {
             sampled = offered;
@@ -113,12 +116,18 @@ final class Advertiser {
         }
     }
 
-    /** A new replica sends no copy, so its failure is that of its download. */
+    /**
+     * Returns whether a download lacks space. A new replica sends no copy, so its failure is that
+     * of its download.
+     */
     private boolean lacksSpace(LocalShard local) {
         return loop.managed().copyFailure(local.name()).isPresent() && local.awaitsVote();
     }
 
-    /** A replica that is still loading counts, so that its host never looks wiped. */
+    /**
+     * Returns whether a replica is a stored voter. One that is still loading counts, so that its
+     * host never looks wiped.
+     */
     private static boolean isStoredVoter(LocalShard local) {
         Configuration known = local.group.members();
         return local.origin == LocalShard.Origin.STORED

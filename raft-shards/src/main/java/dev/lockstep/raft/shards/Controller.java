@@ -356,7 +356,10 @@ final class Controller implements GroupManager {
         }
     }
 
-    /** A rolling restart must not continue past a host that lacks a replica that counts. */
+    /**
+     * Returns why the host is not ready, or null. A rolling restart must not continue past a host
+     * that lacks a replica that counts.
+     */
     @Override
     public @Nullable String notReady() {
         if (api == null || refusal != null) {

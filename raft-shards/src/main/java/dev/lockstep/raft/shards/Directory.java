@@ -134,7 +134,10 @@ final class Directory {
         }
     }
 
-    /** Two new hosts with different peers halt if they meet each other before an older host. */
+    /**
+     * Reopens an empty directory replica that halted during bootstrap. That happens when two new
+     * hosts with different peers meet before either reaches an existing host.
+     */
     private void rejoin(GroupStatus status, HostView hosts) {
         Fault fault = status.fault();
         if (!reopening
@@ -210,7 +213,10 @@ final class Directory {
         return theirs != null && theirs.replicas() == settings.replicas();
     }
 
-    /** An unlisted host stays a learner while it is connected, or a shard has it as a member. */
+    /**
+     * Returns the directory's wanted members. An unlisted host stays a learner while it is
+     * connected, or a shard has it as a member.
+     */
     private MoveRules.Goal goal(DirectoryState state, Membership members, HostView hosts) {
         Set<NodeId> learners = new TreeSet<>(hosts.connected());
         state.layout().hosts().forEach(listed -> learners.add(listed.node()));

@@ -77,7 +77,10 @@ final class DirectoryMachine implements StateMachine {
         return APPLIED;
     }
 
-    /** A replica that restarts without a quorum has applied nothing, but clients need the count. */
+    /**
+     * Returns the shard count. Clients need it even from a replica that restarted without a quorum
+     * and has applied nothing.
+     */
     @Override
     public Payload query(Payload query) {
         DirectoryState now = state;

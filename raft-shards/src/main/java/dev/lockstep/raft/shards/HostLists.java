@@ -42,7 +42,10 @@ final class HostLists {
                                         .thenCompose(result -> finish(nodes, planned, result)));
     }
 
-    /** The read makes the local status show the new list. If it fails, the list is still set. */
+    /**
+     * Retries a list that was not applied, or reads so that the local status shows it. If the read
+     * fails, the list is still set.
+     */
     private CompletableFuture<ShardPlan> finish(
             List<NodeId> nodes, Planned planned, Payload result) {
         return result.equals(DirectoryMachine.APPLIED)

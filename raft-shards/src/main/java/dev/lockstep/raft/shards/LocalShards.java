@@ -228,7 +228,10 @@ final class LocalShards {
         deleteLog(local, halted);
     }
 
-    /** The host refuses to delete a replica that became a member again while it was closing. */
+    /**
+     * Closes a replica and deletes its log. The host refuses if the replica became a member again
+     * while it was closing.
+     */
     private void deleteLog(LocalShard local, boolean halted) {
         String name = local.name();
         local.leaving = true;
@@ -253,7 +256,10 @@ final class LocalShards {
                 });
     }
 
-    /** A replica that has failed to stop still counts as open. */
+    /**
+     * Returns whether the host has the group's log. A replica that has failed to stop still counts
+     * as open.
+     */
     private boolean hasLog(String name) {
         return host.group(name) != null
                 || host.unopened().stream().anyMatch(each -> each.group().name().equals(name));

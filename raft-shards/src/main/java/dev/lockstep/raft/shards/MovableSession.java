@@ -88,7 +88,10 @@ final class MovableSession implements RaftSession {
         return sent;
     }
 
-    /** A caller can see a result before its entry is removed. */
+    /**
+     * Returns the lowest sequence number without a result. A caller can see a result before its
+     * entry is removed.
+     */
     private long lowestPending(long otherwise) {
         for (var entry : pending.entrySet()) {
             if (!entry.getValue().isDone()) {

@@ -145,7 +145,10 @@ final class MoveRules {
                 : dismiss(leaving, MembershipChange.builder(), mayTransfer);
     }
 
-    /** An advertisement can be outdated, so the member must also have stopped responding. */
+    /**
+     * Returns whether a member may be replaced. An advertisement can be outdated, so the member
+     * must also have stopped responding.
+     */
     private boolean mayReplace(NodeId node) {
         return isSilent(node)
                 && (!voters.contains(node)
@@ -231,7 +234,10 @@ final class MoveRules {
                         false);
     }
 
-    /** The leader would refuse this promotion, which would make a slow hash look like a fault. */
+    /**
+     * Returns the comparison that a promotion waits for, or null. The leader would refuse the
+     * promotion, which would make a slow hash look like a fault.
+     */
     private @Nullable Wait comparison(NodeId node) {
         PromotionWait wait = promotions.get(node);
         return wait == null || wait == PromotionWait.CATCHING_UP
@@ -260,7 +266,7 @@ final class MoveRules {
         return node + " runs with another data directory than when the host list was set";
     }
 
-    /** A probe keeps a quiescent group awake, so it is made only if a step depends on it. */
+    /** Returns whether a step depends on a probe. Needless probes keep a quiescent group awake. */
     private boolean needsProbe() {
         List<NodeId> present =
                 goal.voters().stream()

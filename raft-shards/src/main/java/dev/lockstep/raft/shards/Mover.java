@@ -206,7 +206,10 @@ final class Mover {
         }
     }
 
-    /** A transfer pauses writes, so it must not repeat quickly if something keeps undoing it. */
+    /**
+     * Delays the next transfer. A transfer pauses writes, so it must not repeat quickly if
+     * something keeps undoing it.
+     */
     private void backOff(long sinceNanos) {
         long maxNanos = MAX_BACKOFF_TIMEOUTS * loop.timeoutNanos();
         offeredNanos = loop.nowNanos();

@@ -115,7 +115,10 @@ final class Planner {
         return new ShardPlan(replicas, leaders, changes);
     }
 
-    /** After a restore every disk is new, but has its replicas. */
+    /**
+     * Returns whether a host's disk was replaced. A restore does not count: every disk is then new,
+     * but has its replicas.
+     */
     private static boolean hasNewDisk(NodeId node, DirectoryState state, Layout next) {
         Layout.Host before = state.layout().host(node);
         return before != null

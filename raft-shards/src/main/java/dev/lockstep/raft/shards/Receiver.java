@@ -66,7 +66,10 @@ final class Receiver {
         return current < 0 ? null : offer(state);
     }
 
-    /** If this host is among the voters of a shard that it lacks, that replica is lost. */
+    /**
+     * Counts the other voters that run. If this host is among the voters of a shard that it lacks,
+     * that replica is lost.
+     */
     private long runningVoters(List<NodeId> voters, HostView hosts) {
         return voters.stream()
                 .filter(node -> !node.equals(loop.self()) && hosts.of(node) != null)

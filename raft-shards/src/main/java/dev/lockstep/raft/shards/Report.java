@@ -28,7 +28,10 @@ record Report(
         return voters.contains(node) || learners.contains(node);
     }
 
-    /** Positions of different histories cannot be compared, so the latest report counts then. */
+    /**
+     * Returns whether this report replaces another. Positions of different histories cannot be
+     * compared, so the latest report counts then.
+     */
     boolean supersedes(@Nullable Report other) {
         return other == null
                 || !history.equals(other.history)

@@ -144,7 +144,9 @@ public final class ShardSession<C, R> implements AutoCloseable {
                         && notDone.reason() == NotDone.Reason.SESSION_EXPIRED);
     }
 
-    /** The session's opening may have an unknown outcome, but the command's is known. */
+    /**
+     * Reports an unsent command as not done, even if the session's opening has an unknown outcome.
+     */
     private static NotDone notSent(Throwable cause) {
         return RaftException.in(cause) instanceof NotDone notDone
                 ? notDone

@@ -86,7 +86,10 @@ final class StatusView {
         return "the set has not been created" + (waits.isEmpty() ? "" : ": " + waits);
     }
 
-    /** A wiped host follows no leader although the directory has one, which needs no recovery. */
+    /**
+     * Explains why no directory leader is known. A wiped host follows no leader although the
+     * directory has one, which needs no recovery.
+     */
     private ShardStatus.Move withoutDirectory(ShardStatus.Shard own) {
         GroupStatus status = directory.group().status();
         Fault fault = status.fault();
@@ -281,7 +284,10 @@ final class StatusView {
         return text.toString();
     }
 
-    /** A leader reports only changes of members, so a voter's host must tell of its failure. */
+    /**
+     * Finds a voter with another disk or a failure. Its host must tell of that, because a leader
+     * reports only changes of members.
+     */
     private ShardStatus.@Nullable Move brokenReplica(ShardStatus.Shard shard, Layout layout) {
         for (NodeId voter : shard.voters()) {
             Advertisement theirs = hosts.of(voter);
@@ -369,7 +375,10 @@ final class StatusView {
         return shares;
     }
 
-    /** Only the directory's leader reports the set as a whole, so that hosts do not repeat it. */
+    /**
+     * Returns this host's findings. Only the directory's leader reports the set as a whole, so that
+     * hosts do not repeat it.
+     */
     List<HostFinding> findings(NodeId self) {
         ShardStatus status = status();
         String set = "shard set '" + status.name() + "'";

@@ -87,7 +87,10 @@ final class EndedLockSweeper {
         }
     }
 
-    /** A client cannot ask for its rights, but they cover some prefix of its lock's name. */
+    /**
+     * Sweeps the shortest permitted prefix. A client cannot ask for its rights, but they cover some
+     * prefix of its lock's name.
+     */
     private boolean sweepPermittedPrefix(String name) {
         for (int length = 0; length <= name.length(); length++) {
             try {
@@ -139,7 +142,7 @@ final class EndedLockSweeper {
         }
     }
 
-    /** A batch in which one entry has changed is left for the next sweep. */
+    /** Deletes a batch, or leaves it for the next sweep if one of its entries has changed. */
     private void deleteIfUnchanged(List<Ended> batch) {
         locks.commit(
                 new Transaction(

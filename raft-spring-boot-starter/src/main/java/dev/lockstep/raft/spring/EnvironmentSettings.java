@@ -90,7 +90,10 @@ final class EnvironmentSettings {
         return cleared;
     }
 
-    /** Without its addresses an instance runs alone, so an unset variable must not clear them. */
+    /**
+     * Returns whether the layer may clear the key. Without its addresses an instance runs alone, so
+     * an unset variable must not clear them.
+     */
     private static boolean mayClear(PropertyLayer layer, String key) {
         return Set.of("peers", "clientseeds").contains(fold(key))
                 ? !layer.isFromLauncher()

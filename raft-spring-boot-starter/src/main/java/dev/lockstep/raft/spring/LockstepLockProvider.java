@@ -116,7 +116,9 @@ public final class LockstepLockProvider implements ExtensibleLockProvider {
         return left.isNegative() ? CLOCK_MARGIN : left.multipliedBy(2).plus(CLOCK_MARGIN);
     }
 
-    /** The text is part of a replicated response, so it is the same in every release. */
+    /**
+     * Recognizes a quota refusal by its text, which is replicated and so the same in every release.
+     */
     private static boolean isOverQuota(NotDone e) {
         return e.reason() == NotDone.Reason.REFUSED
                 && String.valueOf(e.getMessage()).contains("group's quota for maps");

@@ -71,7 +71,7 @@ final class MemberConfiguration implements DisposableBean {
         return new Stores(environment, config.directory());
     }
 
-    /** Depends on the state machines, so Spring closes them after it. */
+    /** Creates the host. It depends on the state machines, so Spring closes them after it. */
     @Bean
     RaftHost lockstepHost(
             Map<String, StateMachine> beans,

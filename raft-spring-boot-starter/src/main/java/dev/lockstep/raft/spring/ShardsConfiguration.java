@@ -48,7 +48,10 @@ final class ShardsConfiguration {
                         "the client of the shards has not started; inject Shards or ShardSets");
             };
 
-    /** The host depends on this bean, so Spring closes what the builders use after the host. */
+    /**
+     * Creates the service that starts the sets. The host depends on this bean, so Spring closes
+     * what the builders use after the host.
+     */
     @Bean
     HostService lockstepShardStarter(
             ConfigurableEnvironment environment, List<Shards.Builder> builders) {
@@ -68,7 +71,10 @@ final class ShardsConfiguration {
         };
     }
 
-    /** Depends on the client server, which therefore outlasts the beans that call shards. */
+    /**
+     * Provides the sets. The bean depends on the client server, which therefore outlasts the beans
+     * that call shards.
+     */
     @Bean
     ShardSets lockstepShardSets(
             ConfigurableEnvironment environment,
@@ -93,7 +99,10 @@ final class ShardsConfiguration {
         return new StartedSets(host, client);
     }
 
-    /** Lazy, so that several sets are an error only where one {@code Shards} is injected. */
+    /**
+     * Provides the only set lazily, so that several sets are an error only where one {@code Shards}
+     * is injected.
+     */
     @Bean
     @Lazy
     @ConditionalOnMissingBean

@@ -281,7 +281,10 @@ public final class RaftSimulation {
         return () -> finish(workload, nemesis, begin, cpuBegin);
     }
 
-    /** A download that is long enough to resume takes too many small chunks, and much CPU time. */
+    /**
+     * Returns when the kills end, or 0 for none. A download that is long enough to resume takes too
+     * many small chunks, and much CPU time.
+     */
     private long killUntilNanos() {
         return plan.options().snapshotChunkBytes() >= LARGE_CHUNK_BYTES
                         && new SeededRandom(seed).fork("long downloads").nextBoolean()

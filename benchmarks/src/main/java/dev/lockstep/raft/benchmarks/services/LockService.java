@@ -87,7 +87,10 @@ final class LockService implements Service {
         };
     }
 
-    /** If both clients held the lock at once, neither would see the other's key and delete it. */
+    /**
+     * Updates a key under the lock. If both clients held the lock at once, neither would see the
+     * other's key and delete it.
+     */
     private static void update(Coordination client, String key, boolean slow, Calls calls) {
         DistributedMap orders = client.map(ORDERS);
         Listing before = calls.make(0, () -> orders.listAsync(key));

@@ -63,7 +63,7 @@ public final class Growth {
         }
     }
 
-    /** Leaders follow shortly after the replicas have settled. */
+    /** Writes until the replicas have settled and their leaders have followed. */
     private static long writeUntilBalanced(Load load, Shards shards) {
         CompletableFuture<ShardStatus> settled = shards.awaitSettled().orTimeout(2, MINUTES);
         long writes = load.writeUntil(settled::isDone);

@@ -31,7 +31,10 @@ final class HandoverFilter {
                                         : CompletableFuture.completedFuture(first));
     }
 
-    /** A node that does not respond is a real problem, and would make a second survey slow. */
+    /**
+     * Returns whether a handover may explain the survey. A node that does not respond is a real
+     * problem, and would make a second survey slow.
+     */
     private static boolean mayBeHandover(ClusterInfo cluster) {
         return cluster.nodes().stream().allMatch(node -> node.info() != null)
                 && (cluster.unavailableGroups() > 0

@@ -62,7 +62,10 @@ final class ShardOperations {
                         executor);
     }
 
-    /** The status lacks the new list if the directory lost its quorum just after storing it. */
+    /**
+     * Describes a stored host list. The status lacks it if the directory lost its quorum just after
+     * storing it.
+     */
     private static ShardHostsResult stored(Shards set, ShardSetInfo before, ShardPlan plan) {
         return result(before, false, Math.max(before.version() + 1, set.status().version()), plan);
     }

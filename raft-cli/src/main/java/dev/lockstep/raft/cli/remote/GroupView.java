@@ -59,7 +59,10 @@ public record GroupView(GroupDetail detail) {
         return isVoter(node) || members().joining().contains(node);
     }
 
-    /** For a while, the leader also lists a replaced incarnation: first, and as unreachable. */
+    /**
+     * Finds a node's replica. For a while, the leader also lists a replaced incarnation: first, and
+     * as unreachable.
+     */
     public Optional<PeerInfo> peer(String node) {
         return detail.peers().stream()
                 .filter(peer -> peer.node().equals(node))

@@ -104,7 +104,9 @@ public final class ShardsCommand {
         output.json(plan, "status", settled);
     }
 
-    /** The former list of a restored set names the hosts of another cluster. */
+    /**
+     * Returns whether the set was restored, so that its former list names another cluster's hosts.
+     */
     private static boolean wasRestored(ShardSetInfo set) {
         return set.moves().stream().anyMatch(move -> move.reason().equals("RESTORED"));
     }

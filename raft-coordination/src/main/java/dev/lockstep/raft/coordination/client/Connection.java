@@ -382,7 +382,7 @@ public final class Connection {
         return copy;
     }
 
-    /** Stages count as standing work while they run, because they may start more. */
+    /** Runs a completion as standing work, because its stages may start more. */
     private void deliver(Executor context, Runnable completion) {
         standingWork.begin();
         try {

@@ -115,7 +115,7 @@ public abstract class MapWatch implements Subscription, Feed {
                 });
     }
 
-    /** The rest of a collected page is requested again, from the revision that was reached. */
+    /** Delivers the rest of a page, or requests it again if it was garbage collected. */
     private void deliverLater(Reference<EventPage> waiting) {
         callBack(
                 () -> {

@@ -154,7 +154,7 @@ final class HashRound {
                 : areComparable(one, other) && difference(one, other) == null;
     }
 
-    /** Witnesses have no state and are not counted. */
+    /** Returns whether most voters agree. Witnesses have no state and are not counted. */
     private boolean isMajority(List<ReplicaId> voters, Predicate<StateHash> agrees) {
         int full = 0;
         int agreeing = 0;

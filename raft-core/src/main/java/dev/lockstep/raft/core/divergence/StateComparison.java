@@ -349,7 +349,9 @@ public final class StateComparison {
         return convicted.contains(replica);
     }
 
-    /** The replica may have restarted, and then asks again if it has to. */
+    /**
+     * Forgets the answer to a replica, which may have restarted and then asks again if it has to.
+     */
     public void onConnected(ReplicaId replica) {
         answers.remove(replica);
     }
@@ -433,7 +435,10 @@ public final class StateComparison {
                 : Standing.UNCOMPARED;
     }
 
-    /** An answer may not have reached the replica yet, and 0.5 reports no standing. */
+    /**
+     * Returns the standing to assume for a replica. An answer may not have reached the replica yet,
+     * and 0.5 reports no standing.
+     */
     private Standing trust(ReplicaId replica, HashRound round) {
         StateReport report = round.reportOf(replica);
         boolean tellsNothing = report.standing() == Standing.CLEARED && report.openedIndex() == 0;

@@ -505,7 +505,10 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         return state.health.differs();
     }
 
-    /** A leader whose state differs takes no commands, because their results would be its own. */
+    /**
+     * Returns whether proposals are appended now. A leader whose state differs takes none, because
+     * their results would be its own.
+     */
     public boolean appendsProposals() {
         return !defersProposals() && !state.health.differs();
     }

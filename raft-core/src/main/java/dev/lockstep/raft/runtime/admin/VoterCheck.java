@@ -76,7 +76,7 @@ final class VoterCheck implements Predicate<ReplicaId> {
         return confirmed;
     }
 
-    /** A voter whose host is down still counts, unless another incarnation was seen there. */
+    /** Returns whether a voter is merely down: no other incarnation was seen on its host. */
     private boolean isDown(NodeId node) {
         return running == null
                 && !replica.connections().getOrDefault(node, false)

@@ -64,7 +64,7 @@ public final class ApplyFaults {
         return failure;
     }
 
-    /** Has a reason for which a remote client asks another replica. */
+    /** Creates a failure whose reason makes a remote client ask another replica. */
     static NotDone queryMetCorruption(GroupId group, Throwable cause) {
         NotDone failure =
                 new NotDone(

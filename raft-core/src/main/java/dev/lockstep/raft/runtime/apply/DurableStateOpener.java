@@ -48,7 +48,7 @@ public final class DurableStateOpener {
         this.machine = machine;
     }
 
-    /** Like {@link #open()}, and also chooses the strategy for the store's snapshots. */
+    /** Opens the store like {@link #open()}, and chooses the strategy for its snapshots. */
     public DurableMachineState open(SnapshotStore snapshots) throws IOException {
         if (!(machine instanceof CheckpointStateMachine files)) {
             DurableMachineState state = open();

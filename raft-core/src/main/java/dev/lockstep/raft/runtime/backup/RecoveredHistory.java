@@ -20,7 +20,9 @@ public final class RecoveredHistory {
         return linked(survivor, fold(UUID.randomUUID()));
     }
 
-    /** Like {@link #newUuid}, for a history that {@link #succeeds} the survivor's. */
+    /**
+     * Returns a UUID like {@link #newUuid}, for a history that {@link #succeeds} the survivor's.
+     */
     public static UUID successorUuid(RecoveredReplica survivor) {
         UUID history = Objects.requireNonNull(survivor.founding()).uuid();
         return linked(survivor, Lineage.next(history, fold(UUID.randomUUID())));

@@ -117,7 +117,7 @@ public final class CheckpointStrategy extends StreamStrategy implements Expiring
         return true;
     }
 
-    /** A checkpoint shares its files with the store. */
+    /** Returns 0, because a checkpoint shares its files with the store. */
     @Override
     public long copyBytes(long stateBytes) {
         return 0;
@@ -214,7 +214,10 @@ public final class CheckpointStrategy extends StreamStrategy implements Expiring
                 };
     }
 
-    /** A checkpoint goes to another directory, and its receiver checks the space there. */
+    /**
+     * Receives a chunk. A checkpoint goes to another directory, and its receiver checks the space
+     * there.
+     */
     @Override
     public Receipt receive(SnapshotId id, long offset, Payload bytes) throws IOException {
         receiver.receive(id, offset, bytes);
@@ -272,7 +275,10 @@ public final class CheckpointStrategy extends StreamStrategy implements Expiring
         return has(id.position()) || super.keepsOlder(id, found);
     }
 
-    /** A power loss can bring back a checkpoint's reference, which then relies on the store. */
+    /**
+     * Returns true for a checkpoint: a power loss can bring back its reference, which then relies
+     * on the store.
+     */
     @Override
     public boolean needsSyncToDelete(LogPosition position) {
         return has(position);

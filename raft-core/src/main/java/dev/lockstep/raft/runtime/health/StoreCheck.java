@@ -119,7 +119,7 @@ public final class StoreCheck {
         return findings;
     }
 
-    /** Is much cheaper than finding the file system, which reads the mount table. */
+    /** Identifies a directory's device, if possible without the costly read of the mount table. */
     private static Object deviceOf(Path directory) throws IOException {
         return directory.getFileSystem().supportedFileAttributeViews().contains("unix")
                 ? Files.getAttribute(directory, "unix:dev")

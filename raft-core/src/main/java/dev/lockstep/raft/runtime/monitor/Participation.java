@@ -60,7 +60,10 @@ public final class Participation {
         presumedNewUntilNanos = nanos;
     }
 
-    /** A lost voter is a learner while it is replaced, so only its removal makes it new. */
+    /**
+     * Records the role that the leader reports. A lost voter is a learner while it is replaced, so
+     * only its removal makes it new.
+     */
     public synchronized void leaderReported(NodeRole role) {
         if (origin == Origin.UNKNOWN) {
             // A host that restarts during a replacement has forgotten that it was a voter.

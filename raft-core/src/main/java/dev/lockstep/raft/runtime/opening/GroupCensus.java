@@ -59,7 +59,7 @@ public final class GroupCensus {
         loop.send(to, self, NO_GROUP, PeerRequestFormat.encodeStoredGroups(request.id(), stored()));
     }
 
-    /** The store omits a group that has yet to be bootstrapped. */
+    /** Lists the groups with a stored full replica, which omits those yet to be bootstrapped. */
     private List<GroupId> stored() {
         return store.replicas().stream()
                 .filter(each -> !each.replica().isWitness())

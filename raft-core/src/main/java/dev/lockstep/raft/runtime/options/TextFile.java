@@ -35,7 +35,7 @@ public final class TextFile {
         return withoutByteOrderMark(text);
     }
 
-    /** Like {@link #read}, but also without the final line ends. */
+    /** Reads a file like {@link #read}, and removes the final line ends. */
     public static String readSecret(Path file) throws IOException {
         return read(file).replaceFirst("[\r\n]+\\z", "");
     }

@@ -41,7 +41,7 @@ public final class PendingRequests {
         expect(request, callback, why -> {});
     }
 
-    /** Also reports if the replica halts or closes first. */
+    /** Awaits a response, and also reports if the replica halts or closes first. */
     @SuppressWarnings("unchecked") // PeerRequestBytesTest checks the type of each response
     public <R> void expect(
             PeerRequest<R> request,

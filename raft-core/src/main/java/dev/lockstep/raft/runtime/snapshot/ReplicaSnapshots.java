@@ -233,7 +233,10 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         }
     }
 
-    /** The store is synced first, because the core fixes the position when it gets the turn. */
+    /**
+     * Requests a turn to copy. The store is synced first, because the core fixes the position when
+     * it gets the turn.
+     */
     private void requestCopyTurn() {
         if (!applied.strategy().flushesToCapture()) {
             grantCopyTurn();

@@ -107,7 +107,10 @@ public final class ShardsApplication implements Application {
         return server.leaderTerm(node);
     }
 
-    /** After a failed phase, more than three hosts can remain, and they hold different shards. */
+    /**
+     * Returns a digest only with three hosts. After a failed phase more can remain, and they hold
+     * different shards.
+     */
     @Override
     public Optional<String> stateDigest(InetSocketAddress node) throws IOException {
         return inService.size() == 3 ? server.stateDigest(node) : Optional.empty();

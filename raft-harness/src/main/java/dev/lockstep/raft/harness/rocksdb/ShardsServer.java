@@ -93,7 +93,10 @@ public final class ShardsServer {
         return status.role() == Role.LEADER ? status.term() : 0;
     }
 
-    /** Hosts have the same digest only if they hold the same shards, as three hosts do. */
+    /**
+     * Hashes the local shards. Hosts have the same digest only if they hold the same shards, as
+     * three hosts do.
+     */
     private long digest() {
         Payload query = RequestServer.encode(Control.DIGEST.request());
         return onLocalShards(group -> group.read(query)).stream()
@@ -111,7 +114,7 @@ public final class ShardsServer {
         return calls.stream().map(CompletableFuture::join).toList();
     }
 
-    /** A restarted host may not have applied the latest list yet. */
+    /** Returns the moves, or throws if this host lacks the latest list, as after a restart. */
     private List<ShardStatus.Move> moves(List<String> expectedHosts) {
         ShardStatus status = shards.status();
         List<String> listed =

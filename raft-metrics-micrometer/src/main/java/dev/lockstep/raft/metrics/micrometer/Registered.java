@@ -85,7 +85,9 @@ final class Registered {
                         .register(registry));
     }
 
-    /** Micrometer holds a counter's object weakly, but its function strongly. */
+    /**
+     * Registers a counter. Micrometer holds a counter's object weakly, but its function strongly.
+     */
     void counter(String name, String description, DoubleSupplier total) {
         FunctionCounter unused =
                 track(

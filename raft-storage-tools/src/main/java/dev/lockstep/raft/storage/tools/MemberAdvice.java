@@ -47,7 +47,10 @@ final class MemberAdvice {
         return new MemberAdvice(groups, directory.summary().groups());
     }
 
-    /** Among all groups of a cluster, a shard is one only if its directory is there too. */
+    /**
+     * Creates the advice for all groups of a cluster. A group counts as a shard only if its
+     * directory is among them.
+     */
     static MemberAdvice ofCluster(Collection<GroupId> groups) {
         MemberAdvice advice = new MemberAdvice(groups, List.of());
         Set<String> names = groups.stream().map(GroupId::name).collect(Collectors.toSet());

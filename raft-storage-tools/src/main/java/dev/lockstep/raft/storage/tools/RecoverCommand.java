@@ -179,7 +179,10 @@ final class RecoverCommand {
         }
     }
 
-    /** One directory shows neither the other hosts' groups nor which groups have a quorum. */
+    /**
+     * Warns of other groups. One directory shows neither the other hosts' groups nor which groups
+     * have a quorum.
+     */
     private void warnOfOtherGroups(Map<GroupId, RecoveredReplica> replicas) {
         terminal.print(
                 "Warning: the cluster may have other groups, which this directory lacks. The new"

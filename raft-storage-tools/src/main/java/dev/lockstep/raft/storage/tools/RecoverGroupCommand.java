@@ -88,7 +88,10 @@ final class RecoverGroupCommand {
                 .print(terminal, "Add members with 'lockstep members add NODE --group GROUP'.");
     }
 
-    /** Must precede the retirement, after which a directory no longer names its volume. */
+    /**
+     * Says where the snapshots will be. Call it before the retirement, after which a directory no
+     * longer names its volume.
+     */
     static void printSnapshotAdvice(DataDirectory directory, Terminal terminal, Path into)
             throws IOException {
         if (directory.snapshotVolume() != null) {

@@ -69,7 +69,7 @@ final class ReplayComparison<C, R> {
         return found;
     }
 
-    /** Without its store, a diverged replica is replayed correctly and seems to be healthy. */
+    /** Refuses a diverged replica without its store, because its replay would seem healthy. */
     private static void requireDivergedStore(
             ReplayedReplica<?, ?> halted, ReplayedReplica<?, ?> other) throws IOException {
         if (halted.machine() instanceof DurableStateMachine
@@ -128,7 +128,10 @@ final class ReplayComparison<C, R> {
         return state == null ? null : atFirstCommonIndex(index, state);
     }
 
-    /** The last resort for a store that is known to differ, if no log connects the two states. */
+    /**
+     * Compares states at different indexes, as the last resort if a store is known to differ and no
+     * log connects them.
+     */
     private @Nullable ReplayDifference<C, R> atDifferentIndexes(
             ReplayedReplica<?, ?> halted, ReplayedReplica<?, ?> later) throws IOException {
         halted.reloadAt(halted.starts().first());

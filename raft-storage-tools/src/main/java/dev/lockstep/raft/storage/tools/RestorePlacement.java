@@ -49,7 +49,7 @@ record RestorePlacement(NodeId self, @Nullable List<NodeId> listed, boolean keep
         return new RestoreVoters(self, List.copyOf(voters));
     }
 
-    /** Of a joint configuration, these are the voters that the change leads to. */
+    /** Returns the full voters; in a joint configuration, those that the change leads to. */
     private static List<NodeId> fullVoters(BackupHeader backup) {
         return backup.membership().voters().stream()
                 .filter(voter -> !voter.isWitness())

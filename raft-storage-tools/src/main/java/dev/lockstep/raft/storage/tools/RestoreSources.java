@@ -156,7 +156,7 @@ final class RestoreSources {
                         + " loss with --allow-incomplete.");
     }
 
-    /** The choice depends only on the files' contents, so that every node makes the same one. */
+    /** Chooses each group's newest backup by its contents alone, so that all nodes agree. */
     private List<BackupReader> newestOfEachGroup(List<BackupReader> backups)
             throws RefusedException {
         Map<GroupId, List<BackupReader>> byGroup = new TreeMap<>();

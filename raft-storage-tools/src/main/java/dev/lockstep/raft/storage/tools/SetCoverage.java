@@ -50,7 +50,10 @@ final class SetCoverage {
         return lacking;
     }
 
-    /** A scheduled set of 0.5 records nothing of other hosts, but its memberships give a hint. */
+    /**
+     * Warns if groups may be missing. A scheduled set of 0.5 records nothing of other hosts, but
+     * its memberships give a hint.
+     */
     private static void warnOfUnrecordedGroups(
             Terminal terminal, Collection<BackupReader> backups) {
         Set<NodeId> sources = new TreeSet<>();

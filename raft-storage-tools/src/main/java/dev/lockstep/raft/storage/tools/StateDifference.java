@@ -91,7 +91,10 @@ final class StateDifference {
                 && second.machine() instanceof DurableStateMachine;
     }
 
-    /** Two releases of a store can be compared if they inherit the comparison from one class. */
+    /**
+     * Returns whether the states can be compared. Two releases of a store can be if they inherit
+     * the comparison from one class.
+     */
     private static boolean areComparable(
             ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second) {
         return Wrappers.layer(first.machine(), ComparableState.class) instanceof ComparableState one

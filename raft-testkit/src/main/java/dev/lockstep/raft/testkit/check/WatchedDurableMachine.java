@@ -87,7 +87,10 @@ final class WatchedDurableMachine extends WatchedStateMachine {
                 : super.snapshot();
     }
 
-    /** A packed checkpoint is a single 0 or starts with 1, and an index starts with 0. */
+    /**
+     * Restores either kind of snapshot. A packed checkpoint is a single 0 or starts with 1, and an
+     * index starts with 0.
+     */
     @Override
     public void restore(DataInputStream in) throws IOException {
         byte[] start = in.readNBytes(Long.BYTES);

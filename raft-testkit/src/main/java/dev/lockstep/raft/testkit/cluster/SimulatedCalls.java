@@ -83,7 +83,7 @@ final class SimulatedCalls implements InvocationHandler {
         }
     }
 
-    /** Two handles of one replica are equal, as on a real host. */
+    /** Returns whether the other handle is of the same replica, and so equal as on a real host. */
     private boolean hasTarget(@Nullable Object other) {
         return other != null
                 && Proxy.isProxyClass(other.getClass())

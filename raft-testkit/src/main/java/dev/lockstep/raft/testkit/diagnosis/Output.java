@@ -16,7 +16,7 @@ public record Output(Payload result, List<PublishedEvent> events) {
         return of(events -> machine.apply(command, events), sink);
     }
 
-    /** Like the other method, for a command that a function applies. */
+    /** Records the result and events of a command that a function applies. */
     public static Output of(Function<EventSink, Payload> apply, EventSink sink) {
         List<PublishedEvent> events = new ArrayList<>();
         Payload result =

@@ -94,7 +94,10 @@ public final class MemberChanges {
                 });
     }
 
-    /** A replica that was added again hears from a leader, and so knows, before it is promoted. */
+    /**
+     * Checks a replica's claim that it was removed. A replica that was added again hears from a
+     * leader, and so knows, before it is promoted.
+     */
     private void checkRemoval(SimulatedMachine machine) {
         RaftGroup group = machine.isUp() ? machine.group() : null;
         if (group == null || !group.isRemoved()) {

@@ -36,7 +36,7 @@ final class FlippableMachine extends TransparentMachine {
         return hash.isPresent() ? OptionalLong.of(hash.getAsLong() ^ flipped) : hash;
     }
 
-    /** A flip does not change a hasher's result. */
+    /** Returns the hasher, whose result a flip does not change. */
     @Override
     public @Nullable StateHasher stateHasher() {
         return super.stateHasher();

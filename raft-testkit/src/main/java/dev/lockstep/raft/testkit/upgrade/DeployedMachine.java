@@ -154,7 +154,10 @@ final class DeployedMachine extends TransparentMachine {
         }
     }
 
-    /** A host sees checkpoints only if stores are kept, and then no index is added. */
+    /**
+     * Takes a checkpoint. A host sees checkpoints only if stores are kept, and then no index is
+     * added.
+     */
     @Override
     public void checkpoint(Path target) throws IOException {
         super.checkpoint(target);

@@ -58,7 +58,10 @@ record Verification(
                 .requireCompatible(recording.formats(), !comparesValues);
     }
 
-    /** A store's bytes count if they are reproducible data, or if nothing else shows its state. */
+    /**
+     * Returns whether snapshots show the state. A store's bytes count if they are reproducible
+     * data, or if nothing else shows its state.
+     */
     private boolean snapshotShowsState(Replica replayed) {
         if (!replayed.isDurable()
                 || (!replayed.comparesItself() && recording.queries().isEmpty())) {

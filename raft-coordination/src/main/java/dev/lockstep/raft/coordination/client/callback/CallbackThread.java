@@ -56,7 +56,10 @@ public final class CallbackThread extends Thread {
         return locks.get() > 0;
     }
 
-    /** Among equals the older thread is preferred, so that callbacks return to their first one. */
+    /**
+     * Prefers a thread that holds a lock, and then the older one, so that callbacks return to their
+     * first thread.
+     */
     boolean isPreferredTo(CallbackThread other) {
         return holdsLock() == other.holdsLock() ? order < other.order : holdsLock();
     }

@@ -164,7 +164,10 @@ final class CallbackThreads implements Callbacks {
                 && exclusive.get(exclusive.size() - 1).runningNanos() >= SLOW_NANOS;
     }
 
-    /** A wait through {@code allOf} or a latch shows only in what the thread is parked on. */
+    /**
+     * Returns whether the source may overtake the slow callback. A wait through {@code allOf} or a
+     * latch shows only in what the thread is parked on.
+     */
     private boolean overtakes(CallbackSource source) {
         RunningCallback slow = exclusive.get(0);
         return source.awaitedWithoutStages

@@ -29,7 +29,10 @@ final class DelayLog {
     private long lateNanos;
     private @Nullable Long warnedNanos;
 
-    /** An application that has chosen its policy hears only of delays that endanger a lock. */
+    /**
+     * Creates the log. An application that has chosen its policy hears only of delays that endanger
+     * a lock.
+     */
     DelayLog(OverlapPolicy policy) {
         limitNanos = policy.isDefault() ? LIMIT_NANOS : Long.MAX_VALUE;
     }
