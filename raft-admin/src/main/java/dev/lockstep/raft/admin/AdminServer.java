@@ -109,7 +109,8 @@ public final class AdminServer implements HostExtension, AutoCloseable {
         boolean same = Objects.equals(token, configured.token);
         if (same && configured.tokenFile != null) {
             LOG.warn(
-                    "The admin endpoint built in code has a copy of the token in {}, and ignores changes of that file. Call tokenFile instead of token",
+                    "The admin endpoint built in code has a copy of the token in {}, and"
+                            + " ignores changes of that file. Call tokenFile instead of token",
                     configured.tokenFile);
         }
         return same;

@@ -168,7 +168,8 @@ final class BackupCommand implements Callable<Integer> {
                     Exit.REFUSED,
                     "the backups in "
                             + target
-                            + " are of another cluster with the same name, or of a group that was created again. Nothing was saved. Choose a new directory");
+                            + " are of another cluster with the same name, or of a group that was"
+                            + " created again. Nothing was saved. Choose a new directory");
         }
         for (BackupInfo info : set.kept()) {
             Result result = result(info.node().value(), set.file(info.group()), info);
@@ -186,7 +187,8 @@ final class BackupCommand implements Callable<Integer> {
         output.warn(
                 "warning: kept "
                         + Output.count(set.kept().size(), "backup")
-                        + " of an earlier run, without the writes made since; use a new directory to save everything again");
+                        + " of an earlier run, without the writes made since; use a new directory"
+                        + " to save everything again");
     }
 
     private boolean isSameCluster(Cluster cluster, BackupSet set, GroupBatch batch) {

@@ -46,7 +46,8 @@ record FindingsReport(List<Finding> findings) {
                 ? failure
                 : new CommandException(
                         Exit.REFUSED,
-                        "not checked: every node that responds runs an older release without this command. Upgrade at least one");
+                        "not checked: every node that responds runs an older release"
+                                + " without this command. Upgrade at least one");
     }
 
     List<Finding> having(String severity) {

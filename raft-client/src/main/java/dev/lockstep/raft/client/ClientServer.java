@@ -132,7 +132,8 @@ public final class ClientServer implements AutoCloseable {
             Objects.requireNonNull(authorizer, "authorizer");
             if (this.authorizer != null && !this.authorizer.equals(authorizer)) {
                 ServerRuntime.LOG.warn(
-                        "A client server's authorizer was replaced and no longer applies. To apply both, call keepAuthorizer() in between");
+                        "A client server's authorizer was replaced and no longer"
+                                + " applies. To apply both, call keepAuthorizer() in between");
             }
             this.authorizer = authorizer;
             return this;
@@ -322,11 +323,14 @@ public final class ClientServer implements AutoCloseable {
         private void checkKeptTls() {
             if (keptTls != null && tls != null && !tls.isAsStrictAs(keptTls)) {
                 throw new IllegalArgumentException(
-                        "tls(...) replaces the CAs, protocols or ciphers of client-server.tls.*; set TLS in one place only");
+                        "tls(...) replaces the CAs, protocols or ciphers of"
+                                + " client-server.tls.*; set TLS in one place only");
             }
             if (keepsClientCertificates && Objects.equals(clientCertificates, false)) {
                 throw new IllegalArgumentException(
-                        "clientCertificates(false) turns off certificates that the configuration requires; remove the call, or set client-server.client-certificates=false");
+                        "clientCertificates(false) turns off certificates that the"
+                                + " configuration requires; remove the call, or set"
+                                + " client-server.client-certificates=false");
             }
             if (forbidsPlaintext && Objects.equals(plaintext, true)) {
                 throw new IllegalArgumentException(
@@ -344,7 +348,9 @@ public final class ClientServer implements AutoCloseable {
             if (tls == null && !plaintext && !bind.isLoopbackAddress()) {
                 throw new IllegalArgumentException(
                         listen
-                                + " is not a loopback address, and without TLS others on the network could read and change the data. Set tls.* or, on a trusted network, client-server.plaintext");
+                                + " is not a loopback address, and without TLS others on the"
+                                + " network could read and change the data. Set tls.* or, on a"
+                                + " trusted network, client-server.plaintext");
             }
             if (advertise == null && bind.isAnyLocalAddress()) {
                 throw new IllegalArgumentException(
@@ -372,12 +378,14 @@ public final class ClientServer implements AutoCloseable {
             }
             if (tls != null && ServerSecurity.peerAuthorities(host).isEmpty()) {
                 ServerRuntime.LOG.warn(
-                        "{}: the peer port does not use NettyTransport's TLS. Make sure that clients cannot connect to it",
+                        "{}: the peer port does not use NettyTransport's TLS. Make sure"
+                                + " that clients cannot connect to it",
                         host.identity().node());
             }
             if (tls == null && Objects.equals(clientCertificates, true)) {
                 ServerRuntime.LOG.warn(
-                        "{}: client certificates are not checked, because the client server has no TLS. Set client-server.tls.*",
+                        "{}: client certificates are not checked, because the client"
+                                + " server has no TLS. Set client-server.tls.*",
                         host.identity().node());
             }
             return security;

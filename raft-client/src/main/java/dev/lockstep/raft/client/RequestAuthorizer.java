@@ -59,7 +59,8 @@ final class RequestAuthorizer {
                 throw deny(
                         "the access policies of client "
                                 + client
-                                + " change a command in different ways; nothing was done. Give them the same owner name");
+                                + " change a command in different ways; nothing was done. Give"
+                                + " them the same owner name");
             }
         }
         for (String text : auditTexts) {

@@ -170,7 +170,8 @@ final class ServerRuntime {
             warn(
                     "refused client "
                             + remote
-                            + ": the remaining file descriptors are reserved for the storage and peers; raise the limit (ulimit -n)",
+                            + ": the remaining file descriptors are reserved for the storage and"
+                            + " peers; raise the limit (ulimit -n)",
                     null);
             var unused = channel.close();
             return;
@@ -194,7 +195,9 @@ final class ServerRuntime {
             throw new Overloaded(
                     "client "
                             + client
-                            + " has reached client-server.max-connections-per-client; share one RaftClient per process, and raise the limit if more processes than that share one address or certificate",
+                            + " has reached client-server.max-connections-per-client; share one"
+                            + " RaftClient per process, and raise the limit if more processes than"
+                            + " that share one address or certificate",
                     Duration.ofSeconds(1));
         }
         return quota;

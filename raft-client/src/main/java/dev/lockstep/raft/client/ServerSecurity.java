@@ -26,7 +26,9 @@ record ServerSecurity(
                 ? null
                 : "the peer port trusts the CA "
                         + shared.getSubjectX500Principal()
-                        + ", which also vouches for clients, so a client could act as a peer. Issue client certificates from a separate CA, or use tokens with client-server.client-certificates=false";
+                        + ", which also vouches for clients, so a client could act as a peer."
+                        + " Issue client certificates from a separate CA, or use tokens with"
+                        + " client-server.client-certificates=false";
     }
 
     static List<X509Certificate> peerAuthorities(RaftHost host) {

@@ -39,7 +39,8 @@ final class ConfiguredGuards implements HostExtension {
             }
         } else if (config.tls().isPresent() || config.transportOptions().listedPeersOnly()) {
             LOG.warn(
-                    "{}: tls.* and transport.listed-peers-only do not apply to the transport {} unless it wraps HostConfig.newTransport()",
+                    "{}: tls.* and transport.listed-peers-only do not apply to the"
+                            + " transport {} unless it wraps HostConfig.newTransport()",
                     node,
                     transport.getClass().getName());
         }

@@ -44,7 +44,9 @@ final class Values {
                 .ifPresent(
                         syntax ->
                                 LOG.warn(
-                                        "The secret in {} has {}. Nothing is interpreted: the whole value is the secret. Correct it if that is not intended.",
+                                        "The secret in {} has {}. Nothing is"
+                                                + " interpreted: the whole value is the secret."
+                                                + " Correct it if that is not intended.",
                                         origin,
                                         syntax));
         return secret;

@@ -281,7 +281,8 @@ public final class Inspector {
                                                 "no "
                                                         + kind
                                                         + " were deleted. A deletion lists them first, and a client"
-                                                        + " with a policy needs use for the prefix. The listing was refused: "
+                                                        + " with a policy needs use for the prefix."
+                                                        + " The listing was refused: "
                                                         + refusal.getMessage())
                                         : failure));
     }

@@ -143,7 +143,10 @@ public final class SecretFile {
         if (generated.hashes().size() > 1 && !warnedOfRegeneration) {
             warnedOfRegeneration = true;
             LOG.warn(
-                    "The secret in {} is regenerated at each deployment, as under Argo CD. Earlier values stay accepted, so that running clients keep working. To end this and revoke them, create a Secret and name it in the chart's existingSecret",
+                    "The secret in {} is regenerated at each deployment, as under Argo"
+                            + " CD. Earlier values stay accepted, so that running clients keep"
+                            + " working. To end this and revoke them, create a Secret and name it"
+                            + " in the chart's existingSecret",
                     file);
         }
     }

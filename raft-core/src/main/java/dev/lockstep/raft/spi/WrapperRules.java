@@ -15,7 +15,9 @@ final class WrapperRules {
         for (Class<?> kind : List.of(CheckpointStateMachine.class, DurableStateMachine.class)) {
             if (kind.isInstance(delegate) && !kind.isAssignableFrom(wrapper)) {
                 throw new IllegalArgumentException(
-                        "%s would hide from the host that %s is a %3$s. Add 'implements %3$s' to the wrapper, which inherits the methods"
+                        ("%s would hide from the host that %s is a %3$s."
+                                        + " Add 'implements %3$s' to the wrapper, which"
+                                        + " inherits the methods")
                                 .formatted(
                                         wrapper.getName(),
                                         delegate.getClass().getName(),

@@ -202,7 +202,10 @@ final class CodeFiles {
         if (!loaded.warned) {
             loaded.warned = true;
             LOG.warn(
-                    "Cannot read {}, so members cannot tell whether they run the same code. Each of them will decode a command before it enters the log, which adds a round trip per batch. To avoid this, set the system property {} to a value that changes with every build",
+                    "Cannot read {}, so members cannot tell whether they run the same"
+                            + " code. Each of them will decode a command before it enters the log,"
+                            + " which adds a round trip per batch. To avoid this, set the system"
+                            + " property {} to a value that changes with every build",
                     code,
                     BUILD_PROPERTY);
         }

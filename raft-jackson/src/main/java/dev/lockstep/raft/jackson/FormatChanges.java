@@ -67,7 +67,8 @@ final class FormatChanges {
         if (!node.kind().equals(kind)) {
             if (!reads(kind, node.kind())) {
                 add(
-                        "%s changed from %s to %s, which cannot read all earlier values. Keep the type, and add a component instead"
+                        ("%s changed from %s to %s, which cannot read all earlier"
+                                        + " values. Keep the type, and add a component instead")
                                 .formatted(place, node.kind(), kind),
                         false);
             }
@@ -127,7 +128,9 @@ final class FormatChanges {
             String omitted = OmittedValues.of(record, component);
             if (OmittedValues.canBeOmitted(member.omitted()) && !member.omitted().equals(omitted)) {
                 add(
-                        "%s was not stored when it was %s, and an omitted value is now %s. Keep the component as it was, and add another instead"
+                        ("%s was not stored when it was %s, and an omitted value"
+                                        + " is now %s. Keep the component as it was, and add"
+                                        + " another instead")
                                 .formatted(placeOf(record, component), member.omitted(), omitted),
                         true);
             }
@@ -150,7 +153,8 @@ final class FormatChanges {
 
     private void addRemoved(String kind, Member member, String owner) {
         add(
-                "%s no longer has the %s \"%s\", which earlier data can contain. Declare it again under that stored name"
+                ("%s no longer has the %s \"%s\", which earlier data can contain."
+                                + " Declare it again under that stored name")
                         .formatted(owner, kind, member.name()),
                 false);
     }

@@ -54,7 +54,9 @@ final class JsonState<S> implements StateHasher {
             if (!warnedOfFile) {
                 warnedOfFile = true;
                 LOG.warn(
-                        "A snapshot cannot write the state's arrays to a temporary file in {}, so it copies them on the heap, which may be too small. Set java.io.tmpdir to a writable directory with free space: {}",
+                        "A snapshot cannot write the state's arrays to a temporary file"
+                                + " in {}, so it copies them on the heap, which may be too small."
+                                + " Set java.io.tmpdir to a writable directory with free space: {}",
                         limits.directory(),
                         cause.getMessage());
             }

@@ -193,7 +193,8 @@ final class RecordShape extends Shape {
                                     + component.name()
                                     + "\" of "
                                     + type.getName()
-                                    + " is missing. If it was added after this value was written, declare it as Optional");
+                                    + " is missing. If it was added after this value was written,"
+                                    + " declare it as Optional");
                 }
             }
         }

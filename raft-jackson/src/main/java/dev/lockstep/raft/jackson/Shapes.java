@@ -222,8 +222,10 @@ final class Shapes {
                 place,
                 "Use a record without type parameters, an enum, a sealed interface of those, a List, Deque, Set or Map"
                         + " of such a type, an Optional component, a primitive, String, byte[], BigInteger, BigDecimal,"
-                        + " UUID, URI, Currency, Instant, Duration, LocalDate, LocalTime, LocalDateTime, OffsetDateTime,"
-                        + " ZonedDateTime, ZoneId or YearMonth. For another immutable class, pass a ValueType to JsonCodecs.of");
+                        + " UUID, URI, Currency, Instant, Duration, LocalDate, LocalTime,"
+                        + " LocalDateTime, OffsetDateTime,"
+                        + " ZonedDateTime, ZoneId or YearMonth. For another immutable class, pass"
+                        + " a ValueType to JsonCodecs.of");
     }
 
     private static IllegalArgumentException refused(Type type, String place, String advice) {

@@ -117,7 +117,11 @@ final class StateAudit {
                 new Place(place, true),
                 () ->
                         StatePath.of(capture, slot)
-                                + " is an array that the state also holds outside this record, but the record's constructor copies it, so a restore yields two. If apply modifies it or compares it by identity, as a record's equals does, a restored replica diverges. Hold the record in both places, or remove the copy");
+                                + " is an array that the state also holds outside this record,"
+                                + " but the record's constructor copies it, so a restore yields"
+                                + " two. If apply modifies it or compares it by identity, as a"
+                                + " record's equals does, a restored replica diverges. Hold the"
+                                + " record in both places, or remove the copy");
     }
 
     private synchronized void report(Place place, Supplier<String> warning) {

@@ -56,7 +56,8 @@ final class StoredNames<T> {
                             + kind
                             + "s with the stored name \""
                             + name
-                            + "\". Give the newer one another name, with @JsonTypeName on a type or @JsonProperty on a component or constant");
+                            + "\". Give the newer one another name, with @JsonTypeName on a type"
+                            + " or @JsonProperty on a component or constant");
         }
     }
 

@@ -20,7 +20,9 @@ import org.slf4j.LoggerFactory;
 final class Corruption {
     /** Follows the error of a store that is too corrupt to open, which a reset would need. */
     static final String UNOPENED_ADVICE =
-            ". The store is corrupt. Keep it, because it may be the last copy. If a backup from another replica succeeds, move the store away, restart and run 'lockstep reset NODE --group GROUP'";
+            ". The store is corrupt. Keep it, because it may be the last copy. If a"
+                    + " backup from another replica succeeds, move the store away, restart and run"
+                    + " 'lockstep reset NODE --group GROUP'";
 
     private static final Logger LOG = LoggerFactory.getLogger(Corruption.class);
     private static final Pattern TABLE_FILE = Pattern.compile("[0-9]+\\.sst");

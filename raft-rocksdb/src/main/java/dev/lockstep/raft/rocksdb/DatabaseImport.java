@@ -41,7 +41,8 @@ final class DatabaseImport {
         } catch (RocksDBException | IOException | UncheckedIOException e) {
             StoreDirectory.delete(target);
             throw new IOException(
-                    "cannot import the database. It must have one column family, the default comparator and no merge operands: "
+                    "cannot import the database. It must have one column family, the"
+                            + " default comparator and no merge operands: "
                             + e.getMessage(),
                     e);
         }

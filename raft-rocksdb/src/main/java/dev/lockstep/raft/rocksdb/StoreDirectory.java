@@ -41,7 +41,8 @@ final class StoreDirectory {
         if (Files.exists(root.resolve("CURRENT"))) {
             throw new IOException(
                     root
-                            + " holds a plain RocksDB database, which was not changed. Copy it to a new directory with RocksStateMachine.importDatabase");
+                            + " holds a plain RocksDB database, which was not changed. Copy it to"
+                            + " a new directory with RocksStateMachine.importDatabase");
         }
     }
 
@@ -90,7 +91,9 @@ final class StoreDirectory {
             if (!databasesOtherThan(first()).isEmpty()) {
                 throw new IOException(
                         pointer
-                                + " is missing: an import did not finish, or the file was deleted. Import into an empty directory, or replace this replica");
+                                + " is missing: an import did not finish, or the file"
+                                + " was deleted. Import into an empty directory, or"
+                                + " replace this replica");
             }
             return null;
         }

@@ -20,7 +20,9 @@ final class TextCodec implements Codec<String> {
         if (!hasWarned && hasUnpairedSurrogate(text)) {
             hasWarned = true;
             LOG.warn(
-                    "Table.STRING stores an unpaired surrogate as '?', so different keys can name the same row. Refuse such text in validateProposed, or use Table.keyOf, which keeps it");
+                    "Table.STRING stores an unpaired surrogate as '?', so different"
+                            + " keys can name the same row. Refuse such text in validateProposed,"
+                            + " or use Table.keyOf, which keeps it");
         }
         return Payload.of(text);
     }

@@ -78,12 +78,18 @@ final class Controller implements GroupManager {
         startedWithShards = !stored.isEmpty();
         if (startedWithShards && !logs.contains(directoryName) && host.peers().size() == 1) {
             throw new IllegalStateException(
-                    "this host stores shards of '%s' but not the group %s, and has no peer to get it from. Nothing was changed. Restore that group too, or list the other hosts as peers"
+                    ("this host stores shards of '%s' but not the group %s, and"
+                                    + " has no peer to get it from. Nothing was changed. Restore"
+                                    + " that group too, or list the other hosts as peers")
                             .formatted(names.set(), directoryName));
         }
         if (!files.isEmpty() && !startedWithShards && !logs.contains(directoryName)) {
             throw new IllegalStateException(
-                    "this host has no log of '%s', but its directory for stores holds %d of the shards, such as %s. They may be another host's, or the last copies. Nothing was changed. Correct the directories or, if the log is lost for good, move these stores away"
+                    ("this host has no log of '%s', but its directory for stores"
+                                    + " holds %d of the shards, such as %s. They may be another"
+                                    + " host's, or the last copies. Nothing was changed. Correct"
+                                    + " the directories or, if the log is lost for good, move"
+                                    + " these stores away")
                             .formatted(
                                     names.set(),
                                     files.size(),

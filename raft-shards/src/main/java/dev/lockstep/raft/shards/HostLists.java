@@ -121,7 +121,8 @@ final class HostLists {
         }
         return view.connected().contains(node)
                 ? "host " + node + " does not run this shard set. Start the set there first"
-                : "host %s is unknown or down; the connected hosts are %s. Start it first, with all hosts among its peers"
+                : ("host %s is unknown or down; the connected hosts are %s. Start"
+                                + " it first, with all hosts among its peers")
                         .formatted(node, view.connected());
     }
 

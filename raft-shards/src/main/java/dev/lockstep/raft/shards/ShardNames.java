@@ -71,7 +71,10 @@ record ShardNames(String set, int count) {
     }
 
     String otherCount(int actual) {
-        return "'%s' has %d shards elsewhere or on disk, but this host is configured for %d. The count cannot change, because keys would move to other shards. No data was changed. Restart with the count that the set was created with"
+        return ("'%s' has %d shards elsewhere or on disk, but this host is configured"
+                        + " for %d. The count cannot change, because keys would move to other"
+                        + " shards. No data was changed. Restart with the count that the set"
+                        + " was created with")
                 .formatted(set, actual, count);
     }
 }

@@ -12,7 +12,8 @@ record ShardSettings(
     }
 
     static String tooFewHosts(ShardNames names, int replicas, List<NodeId> hosts) {
-        return "'%s' was not created: %d replicas need as many hosts, but there are only %s. List more peers, or lower the replicas"
+        return ("'%s' was not created: %d replicas need as many hosts, but there are"
+                        + " only %s. List more peers, or lower the replicas")
                 .formatted(names.set(), replicas, hosts);
     }
 }

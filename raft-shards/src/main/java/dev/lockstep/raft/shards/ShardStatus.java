@@ -130,10 +130,14 @@ public record ShardStatus(
          * A wanted host cannot store or run its replica, or the group refused a membership change.
          */
         REFUSED(
-                "If this lasts, check the findings of the group's present and wanted hosts. A halted replica may need 'lockstep reset', or 'lockstep storage drop-group' if it has another history than its group. The former host list undoes a move."),
+                "If this lasts, check the findings of the group's present and wanted"
+                        + " hosts. A halted replica may need 'lockstep reset', or 'lockstep"
+                        + " storage drop-group' if it has another history than its group. The"
+                        + " former host list undoes a move."),
         /** The group has no known leader. */
         NO_LEADER(
-                "If this outlasts an election, start a majority of the group's voters. If they are gone for good, recover the group."
+                "If this outlasts an election, start a majority of the group's voters. If"
+                        + " they are gone for good, recover the group."
                         + " Use 'lockstep storage recover-group' on a survivor, or 'restore-group'"
                         + " if there is none."),
         /** The shard has yet to be founded, which needs all of its first hosts. */

@@ -230,7 +230,8 @@ public final class Shards extends ShardClient {
                         NotDone.Reason.REFUSED,
                         "group "
                                 + name
-                                + " is not open on this host. Wait for Shards.awaitReady(), or start the set with a client to reach other hosts");
+                                + " is not open on this host. Wait for Shards.awaitReady(), or"
+                                + " start the set with a client to reach other hosts");
             }
             return group;
         }

@@ -86,17 +86,21 @@ final class KeepAlive implements ApplicationListener<ApplicationReadyEvent>, Aut
             String found = watch.failed ? null : work.get().orElse(null);
             if (found == null && wasIdle) {
                 LOG.warn(
-                        "Letting the JVM exit: {}. To run until the context closes, set {}=true. To exit without this warning, set it to false",
+                        "Letting the JVM exit: {}. To run until the context closes, set"
+                                + " {}=true. To exit without this warning, set it to false",
                         watch.failed
                                 ? "the thread that started the application has failed"
-                                : "main has returned, and there is no standing work such as a candidate, a watch or a client port",
+                                : "main has returned, and there is no standing work such"
+                                        + " as a candidate, a watch or a client port",
                         PROPERTY);
                 return;
             }
             if (found != null && !reported) {
                 reported = true;
                 LOG.warn(
-                        "Keeping the JVM running after main, because the application has {}. To exit, set {}=false. To run without this warning, set it to true",
+                        "Keeping the JVM running after main, because the application"
+                                + " has {}. To exit, set {}=false. To run without this"
+                                + " warning, set it to true",
                         found,
                         PROPERTY);
             }

@@ -143,7 +143,8 @@ final class MemberConfiguration implements DisposableBean {
         }
         if (customizers.isEmpty() && beans.getBeanNamesForType(Authorizer.class).length > 0) {
             LOG.warn(
-                    "An Authorizer bean does not protect the client server by itself. Set it in a ClientServerCustomizer");
+                    "An Authorizer bean does not protect the client server by itself."
+                            + " Set it in a ClientServerCustomizer");
         }
         for (ClientServerCustomizer customizer : customizers) {
             customizer.customize(builder);

@@ -91,7 +91,9 @@ final class SingleNode {
 
     private static Path temporaryDirectory() {
         LOG.warn(
-                "lockstep.temporary is true: ignoring the cluster's settings and data. All that this instance stores is deleted at shutdown. Use this only in tests.");
+                "lockstep.temporary is true: ignoring the cluster's settings and"
+                        + " data. All that this instance stores is deleted at shutdown. Use"
+                        + " this only in tests.");
         return Path.of(System.getProperty("java.io.tmpdir"), "lockstep-" + UUID.randomUUID());
     }
 

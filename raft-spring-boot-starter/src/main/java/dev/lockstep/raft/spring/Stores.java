@@ -42,7 +42,8 @@ final class Stores implements StoreDirectories {
                     KEY
                             + " ("
                             + root
-                            + ") must not be or contain lockstep.storage.directory, because a group's name could clash with the host's files");
+                            + ") must not be or contain lockstep.storage.directory, because a"
+                            + " group's name could clash with the host's files");
         }
     }
 

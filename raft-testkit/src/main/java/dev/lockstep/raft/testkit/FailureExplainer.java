@@ -93,7 +93,8 @@ final class FailureExplainer {
         lines.add("replay: " + replay);
         if (!reproduced) {
             lines.add(
-                    "  A trial replay, which the report shows, did not fail in the same way: the run depends on more than its seed.");
+                    "  A trial replay, which the report shows, did not fail in the same"
+                            + " way: the run depends on more than its seed.");
         }
         lines.add(recorder.write(seed, replay, cause + detection) + detection);
         lines.add(failure.details());

@@ -77,7 +77,10 @@ final class ClockCheck {
                                     + Phrases.duration((double) atLeast)
                                     + ": "
                                     + describe(offsets),
-                            "Synchronize the clocks, for example with NTP. Writes and linearizable reads are safe, but timestamps, expiry after a full restart and certificate checks follow the wall clock."));
+                            "Synchronize the clocks, for example with NTP. Writes"
+                                    + " and linearizable reads are safe, but timestamps,"
+                                    + " expiry after a full restart and certificate checks"
+                                    + " follow the wall clock."));
             return;
         }
         for (Offset each : offsets) {

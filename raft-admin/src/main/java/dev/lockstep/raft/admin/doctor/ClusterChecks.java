@@ -43,7 +43,9 @@ public final class ClusterChecks {
                 .keySet()
                 .forEach(node -> out.add(node, ok("nodes", "the admin endpoint responds")));
         String start =
-                "Start the node if it is down; otherwise make its admin endpoint reachable from the other nodes. 'lockstep status' shows the effect on the quorum.";
+                "Start the node if it is down; otherwise make its admin endpoint"
+                        + " reachable from the other nodes. 'lockstep status' shows the"
+                        + " effect on the quorum.";
         cluster.missing()
                 .forEach(
                         (node, reason) -> {
@@ -54,7 +56,8 @@ public final class ClusterChecks {
                             }
                         });
         String follow =
-                "Wait if the node is catching up. Otherwise follow the message and the node's other findings, and check its disk and network.";
+                "Wait if the node is catching up. Otherwise follow the message and the"
+                        + " node's other findings, and check its disk and network.";
         cluster.unreliable().forEach((node, why) -> out.add(node, warning("nodes", why, follow)));
         int unavailable = cluster.unavailableGroups();
         if (unavailable > 0) {
@@ -64,7 +67,9 @@ public final class ClusterChecks {
                             "ready",
                             (unavailable == 1 ? "1 group has" : unavailable + " groups have")
                                     + " no leader with a quorum",
-                            "A majority of the voters must run and reach each other, including a full replica with the latest writes. Follow the other findings, and start any voter that is down."));
+                            "A majority of the voters must run and reach each other,"
+                                    + " including a full replica with the latest writes. Follow"
+                                    + " the other findings, and start any voter that is down."));
         }
     }
 
@@ -84,7 +89,8 @@ public final class ClusterChecks {
                             byVersion.entrySet().stream()
                                     .map(e -> e.getKey() + " on " + String.join(", ", e.getValue()))
                                     .collect(Collectors.joining("; ", "versions differ: ", "")),
-                            "Finish the rolling upgrade. Newer features may be unavailable until every node has them."));
+                            "Finish the rolling upgrade. Newer features may be"
+                                    + " unavailable until every node has them."));
         } else {
             cluster.versions()
                     .forEach(
@@ -104,7 +110,8 @@ public final class ClusterChecks {
                 cluster.nodes().values().stream().map(sample -> sample.facts().options()).toList();
         List<OptionDifference> differences = OptionDifference.among(all);
         String remedy =
-                "Unless this is intended, give every node the same configuration. 'lockstep options set' changes many options without a restart.";
+                "Unless this is intended, give every node the same configuration."
+                        + " 'lockstep options set' changes many options without a restart.";
         differences.stream()
                 .limit(MAX_DIFFERENCES)
                 .forEach(each -> out.add(null, warning("options", each.describe(), remedy)));
@@ -132,8 +139,11 @@ public final class ClusterChecks {
                     null,
                     warning(
                             "backup",
-                            "no node schedules backups. Manual backups are not recorded, so a recent one may or may not exist",
-                            "Set backup.directory on a node. If you take backups in another way, check their age there and use 'doctor --skip backup'."));
+                            "no node schedules backups. Manual backups are not recorded,"
+                                    + " so a recent one may or may not exist",
+                            "Set backup.directory on a node. If you take backups in"
+                                    + " another way, check their age there and use 'doctor"
+                                    + " --skip backup'."));
         } else {
             out.add(
                     null,

@@ -90,7 +90,9 @@ final class ReplicaResets {
             case FOUNDING_MISMATCH -> {
                 if (!request.discardHistory()) {
                     throw refused(
-                            "it belongs to another history of the group, and may hold writes that its peers lack; use --discard-history to delete them");
+                            "it belongs to another history of the group, and may"
+                                    + " hold writes that its peers lack; use"
+                                    + " --discard-history to delete them");
                 }
             }
             default -> {}

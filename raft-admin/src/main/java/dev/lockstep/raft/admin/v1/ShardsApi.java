@@ -46,7 +46,8 @@ final class ShardsApi {
             throw ApiException.notDone(
                     409,
                     "MANAGED",
-                    "the shard set '%s' decides the members of group %s, so nothing was changed; use 'lockstep shards hosts'"
+                    ("the shard set '%s' decides the members of group %s, so"
+                                    + " nothing was changed; use 'lockstep shards hosts'")
                             .formatted(set, group),
                     null);
         }

@@ -40,7 +40,8 @@ public final class CommandException extends RuntimeException {
                 Exit.REFUSED,
                 "the node at "
                         + endpoint
-                        + " runs an older release without this command; nothing was done. Upgrade it, or use the endpoint of an upgraded node",
+                        + " runs an older release without this command; nothing was done. Upgrade"
+                        + " it, or use the endpoint of an upgraded node",
                 false,
                 true);
     }

@@ -125,7 +125,8 @@ public final class LeasesCommand {
                             + group.name
                             + " has no lease of owner '"
                             + owner
-                            + "'; nothing was done. Use the name or '#hash' that 'lockstep resources' shows after 'client'");
+                            + "'; nothing was done. Use the name or '#hash' that 'lockstep"
+                            + " resources' shows after 'client'");
         }
         String subject = Output.count(leases.size(), "lease") + " of owner '" + owner + "'";
         if (!yes) {

@@ -149,7 +149,8 @@ public final class LocksCommand {
                     client
                             + " has yet to release "
                             + subject
-                            + "; the request stays in force. If that client is older than 0.5.0, run: lockstep leases revoke "
+                            + "; the request stays in force. If that client is older than 0.5.0,"
+                            + " run: lockstep leases revoke "
                             + result.holder().lease()
                             + " -g "
                             + group.name);

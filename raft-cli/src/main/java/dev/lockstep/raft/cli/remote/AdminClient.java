@@ -262,7 +262,8 @@ public final class AdminClient {
                         endpoint
                                 + " refused the client certificate, or needs one ("
                                 + alert.group(1)
-                                + "); use --cert and --key with an unexpired certificate from a CA in its admin.tls.trusted");
+                                + "); use --cert and --key with an unexpired certificate from a"
+                                + " CA in its admin.tls.trusted");
             }
         }
         return new CommandException(

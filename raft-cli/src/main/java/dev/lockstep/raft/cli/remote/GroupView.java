@@ -148,7 +148,8 @@ public record GroupView(GroupDetail detail) {
                     Exit.REFUSED,
                     "the group has not started on node "
                             + status.node()
-                            + ". A new group is pending until every founder has opened it, so finish any rollout; otherwise run 'lockstep status'",
+                            + ". A new group is pending until every founder has opened it, so"
+                            + " finish any rollout; otherwise run 'lockstep status'",
                     true);
         }
         return new CommandException(

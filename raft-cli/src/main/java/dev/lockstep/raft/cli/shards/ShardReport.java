@@ -101,7 +101,9 @@ final class ShardReport {
         set.listedHosts().forEach(nodes::remove);
         if (!nodes.isEmpty()) {
             output.text(
-                    "The set does not need %s, which you can stop. For a host with other groups, first check 'lockstep status --safe-to-stop NODE'."
+                    ("The set does not need %s, which you can stop. For a host"
+                                    + " with other groups, first check 'lockstep status"
+                                    + " --safe-to-stop NODE'.")
                             .formatted(String.join(", ", nodes)));
         }
     }

@@ -124,7 +124,8 @@ public final class ShardsCommand {
                     : new CommandException(
                             e.exit,
                             node
-                                    + " did not confirm the list, which may be set. Run the command again, or see 'lockstep shards status'");
+                                    + " did not confirm the list, which may be set. Run the"
+                                    + " command again, or see 'lockstep shards status'");
         }
     }
 

@@ -59,7 +59,9 @@ final class CallbackThread {
         }
         IllegalStateException error =
                 new IllegalStateException(
-                        "waiting on the client's callback thread would deadlock; the request may still take effect. Use thenCompose, an async stage or RaftClient.Builder.callbacks");
+                        "waiting on the client's callback thread would deadlock; the"
+                                + " request may still take effect. Use thenCompose, an async"
+                                + " stage or RaftClient.Builder.callbacks");
         if (refusals.tryAcquire()) {
             ClientRuntime.LOG.warn("Refused a wait that would deadlock", error);
         }
@@ -122,7 +124,9 @@ final class CallbackThread {
             Throwable where = new IllegalStateException("the callback is blocked here");
             where.setStackTrace(blocked.getStackTrace());
             ClientRuntime.LOG.warn(
-                    "A callback has blocked for {} ms, and no future of this client completes until it returns. Use an async stage or RaftClient.Builder.callbacks",
+                    "A callback has blocked for {} ms, and no future of this client"
+                            + " completes until it returns. Use an async stage or"
+                            + " RaftClient.Builder.callbacks",
                     stalledMillis,
                     where);
         }

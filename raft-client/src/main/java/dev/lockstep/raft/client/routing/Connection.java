@@ -378,7 +378,8 @@ final class Connection extends FrameHandler {
                     "the TLS handshake failed: "
                             + reason
                             + (detail == null || reason.contains(detail) ? "" : " (" + detail + ")")
-                            + ". Check the certificates and trusted CAs of both ends, and that this is a client port, not a peer port");
+                            + ". Check the certificates and trusted CAs of both ends, and that"
+                            + " this is a client port, not a peer port");
         } else {
             close(cause.toString());
         }

@@ -78,7 +78,8 @@ final class GroupHistory {
         known = true;
         if (differsFrom(view)) {
             ClientRuntime.LOG.warn(
-                    "Group {} was created again, restored or recovered: its history is {}, not {}. Its sessions, subscriptions and leases have ended",
+                    "Group {} was created again, restored or recovered: its history is"
+                            + " {}, not {}. Its sessions, subscriptions and leases have ended",
                     group,
                     view.history(),
                     id());
@@ -183,6 +184,7 @@ final class GroupHistory {
         }
         return new HistoryChanged(
                 change
-                        + ", and this call belongs to the former history. Discard earlier indexes and read the current state");
+                        + ", and this call belongs to the former history. Discard earlier indexes"
+                        + " and read the current state");
     }
 }

@@ -60,7 +60,9 @@ final class RemoteSession implements RaftSession {
                             NotDone.Reason.SESSION_FULL,
                             "the session has proposed "
                                     + opened.maxAnswers()
-                                    + " commands (max-session-answers) since its oldest pending one; nothing was done. Try again when that command has completed"));
+                                    + " commands (max-session-answers) since its oldest"
+                                    + " pending one; nothing was done. Try again when that"
+                                    + " command has completed"));
         }
         if (unanswered.isEmpty()) {
             release.reported();

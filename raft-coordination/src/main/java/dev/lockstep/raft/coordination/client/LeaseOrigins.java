@@ -62,7 +62,8 @@ public final class LeaseOrigins {
         return new HistoryChanged(
                 "lease "
                         + lease
-                        + " has ended with its session or with a former history of the group, so nothing was written; use a new lease");
+                        + " has ended with its session or with a former history of the group, so"
+                        + " nothing was written; use a new lease");
     }
 
     /**

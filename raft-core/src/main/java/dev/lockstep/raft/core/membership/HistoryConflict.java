@@ -260,7 +260,8 @@ final class HistoryConflict {
                         + " move their directories aside, start them with empty ones and add them"
                         + " through a membership change. On the hosts that you keep, run"
                         + " 'lockstep storage clear-fault'. If the hosts have other groups, use 'lockstep storage"
-                        + " drop-group' instead of empty directories. To restore one backup on several nodes, use 'lockstep storage"
+                        + " drop-group' instead of empty directories. To restore one backup on"
+                        + " several nodes, use 'lockstep storage"
                         + " restore --voters'.");
     }
 

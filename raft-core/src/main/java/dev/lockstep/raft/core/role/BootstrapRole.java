@@ -401,7 +401,9 @@ public final class BootstrapRole extends RoleState {
                         + RestoreRole.nodes(theirs)
                         + ". Nothing was served, and no empty group was created. Stop this host,"
                         + (state.env.self().isWitness()
-                                ? " and restore again on the others without it in --voters: a witness cannot be restored. Then start it with an empty directory, and add it."
+                                ? " and restore again on the others without it in --voters:"
+                                        + " a witness cannot be restored. Then start it with an"
+                                        + " empty directory, and add it."
                                 : " run the same restore into an empty directory, and start it from that."));
     }
 

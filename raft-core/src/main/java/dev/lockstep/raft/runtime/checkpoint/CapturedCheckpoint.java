@@ -88,7 +88,8 @@ final class CapturedCheckpoint implements SnapshotSource {
         if (!Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) {
             throw new IOException(
                     path
-                            + " is not a regular file, so no snapshot was taken. A checkpoint may hold only hard links and copies.");
+                            + " is not a regular file, so no snapshot was taken. A checkpoint may"
+                            + " hold only hard links and copies.");
         }
         MessageDigest digest = CheckpointFile.newDigest();
         CRC32C checksum = new CRC32C();

@@ -152,7 +152,9 @@ public final class CertificateCheck {
                     "Rotate the CA, or remove it if it is no longer used. Other TLS software refuses an expired CA.");
         }
         String remedy =
-                "Renew it and replace the file. New connections fail after the expiry. If this finding remains, the node's log says why it refused the file; otherwise restart the node.";
+                "Renew it and replace the file. New connections fail after the expiry."
+                        + " If this finding remains, the node's log says why it refused the file;"
+                        + " otherwise restart the node.";
         return expired
                 ? HostFinding.critical(NAME, message, remedy)
                 : HostFinding.warning(NAME, message, remedy);

@@ -50,7 +50,11 @@ public final class ComparisonCheck {
                         : HostFinding.warning(
                                 NAME,
                                 message,
-                                "If any node reports STATES_DIFFER, stop the deploy and keep this replica. Otherwise the comparison runs by itself once another voter with the same state types is up. Until then a release that changes a command's effect is not noticed, so test it with UpgradeCheck.");
+                                "If any node reports STATES_DIFFER, stop the deploy and"
+                                        + " keep this replica. Otherwise the comparison runs by"
+                                        + " itself once another voter with the same state types"
+                                        + " is up. Until then a release that changes a command's"
+                                        + " effect is not noticed, so test it with UpgradeCheck.");
         return finding.inGroup(groups.get(0));
     }
 }

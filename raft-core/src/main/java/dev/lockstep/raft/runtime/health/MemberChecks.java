@@ -20,9 +20,14 @@ public final class MemberChecks {
     public static final String NODES = "nodes";
     private static final String VOTERS = "voters";
     private static final String REPLACE_NODE =
-            "Start that node if it is down; otherwise run 'lockstep doctor' on it, and check the network. If it is gone for good, run 'lockstep members replace' or 'lockstep members remove'.";
+            "Start that node if it is down; otherwise run 'lockstep doctor' on it, and"
+                    + " check the network. If it is gone for good, run 'lockstep members replace'"
+                    + " or 'lockstep members remove'.";
     private static final String KEEP_NODE =
-            "Start that node if it is down; otherwise run 'lockstep doctor' on it, and check the network. Keep its data directory: it may hold the only copy of the latest writes. If that is destroyed and no node has a leader, see 'lockstep storage recover-group'.";
+            "Start that node if it is down; otherwise run 'lockstep doctor' on it, and"
+                    + " check the network. Keep its data directory: it may hold the only copy of"
+                    + " the latest writes. If that is destroyed and no node has a leader, see"
+                    + " 'lockstep storage recover-group'.";
 
     private MemberChecks() {}
 
@@ -106,7 +111,10 @@ public final class MemberChecks {
                                     VOTERS,
                                     "commits depend on a witness, so they are on fewer disks than usual, in "
                                             + Phrases.groups(onWitness),
-                                    "Start the full replica that is down, or repair its slow disk or link. Keep this node and its data directory: it may hold the only copy of the latest writes.")
+                                    "Start the full replica that is down, or repair"
+                                            + " its slow disk or link. Keep this node and its"
+                                            + " data directory: it may hold the only copy of"
+                                            + " the latest writes.")
                             .inGroup(onWitness.get(0)));
         }
         if (!unknown.isEmpty()) {
@@ -147,7 +155,9 @@ public final class MemberChecks {
                                 (names.size() == 1 ? "1 group has" : names.size() + " groups have")
                                         + " only 1 voter, although the cluster has at least 3 hosts: "
                                         + Phrases.some(names),
-                                "The loss of that voter's disk loses acknowledged writes. Open the group on two more hosts, and run 'lockstep members add' for each.")
+                                "The loss of that voter's disk loses acknowledged"
+                                        + " writes. Open the group on two more hosts, and run"
+                                        + " 'lockstep members add' for each.")
                         .inGroup(names.get(0)));
     }
 
@@ -162,7 +172,8 @@ public final class MemberChecks {
                                 + Phrases.some(groups),
                         size == 2
                                 ? "Add a third voter or a witness with 'lockstep members add'."
-                                : "Add a voter or a witness with 'lockstep members add', or remove one with 'lockstep members remove'.")
+                                : "Add a voter or a witness with 'lockstep members add',"
+                                        + " or remove one with 'lockstep members remove'.")
                 .inGroup(groups.get(0));
     }
 }

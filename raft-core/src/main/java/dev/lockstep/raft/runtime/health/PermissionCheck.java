@@ -42,7 +42,9 @@ public final class PermissionCheck {
             return HostFinding.warning(
                     NAME,
                     directory + " is open to all local users (" + mode + ")",
-                    "Run 'chmod o-rwx' on it, or on its entries if it is the root of a pod's volume, also while the node runs. Files that a version before 0.4 wrote there can be read by anyone.");
+                    "Run 'chmod o-rwx' on it, or on its entries if it is the root of a"
+                            + " pod's volume, also while the node runs. Files that a version"
+                            + " before 0.4 wrote there can be read by anyone.");
         } catch (UnsupportedOperationException e) {
             return HostFinding.notChecked(
                     NAME, "the file system of " + directory + " has no POSIX permissions");

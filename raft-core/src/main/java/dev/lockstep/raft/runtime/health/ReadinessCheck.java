@@ -75,7 +75,10 @@ public final class ReadinessCheck {
         return HostFinding.warning(
                 NAME,
                 NO_VOTE,
-                "Wait if the cluster is starting for the first time. Otherwise run 'lockstep members add %s --witness --all-groups', or 'lockstep members replace %s --all-groups' if it lost its directory. If this node was removed, stop it."
+                ("Wait if the cluster is starting for the first time. Otherwise"
+                                + " run 'lockstep members add %s --witness --all-groups', or"
+                                + " 'lockstep members replace %s --all-groups' if it lost its"
+                                + " directory. If this node was removed, stop it.")
                         .formatted(witness, witness));
     }
 
@@ -84,8 +87,13 @@ public final class ReadinessCheck {
                         NAME,
                         subject(groups) + " " + cause,
                         cause.equals(NO_LEADER)
-                                ? "A majority of the voters must run and reach each other: start any that are down, and check the network. A witness cannot lead, so one of them must be a full replica with the latest writes. If this node was removed, stop it."
-                                : "Wait if the node has just started. Otherwise check its disk, and look in its log for a stalled state machine.")
+                                ? "A majority of the voters must run and reach each other:"
+                                        + " start any that are down, and check the network. A"
+                                        + " witness cannot lead, so one of them must be a full"
+                                        + " replica with the latest writes. If this node was"
+                                        + " removed, stop it."
+                                : "Wait if the node has just started. Otherwise check its"
+                                        + " disk, and look in its log for a stalled state machine.")
                 .inGroup(groups.get(0));
     }
 

@@ -61,7 +61,8 @@ public final class ResourceChecks {
                 ? HostFinding.warning(
                         DESCRIPTORS,
                         message,
-                        "Raise the limit (ulimit -n, or LimitNOFILE with systemd) and restart the node, or find what leaks files or connections.")
+                        "Raise the limit (ulimit -n, or LimitNOFILE with systemd) and"
+                                + " restart the node, or find what leaks files or connections.")
                 : HostFinding.ok(DESCRIPTORS, message);
     }
 
@@ -74,11 +75,15 @@ public final class ResourceChecks {
                                         "disk",
                                         "group "
                                                 + atLimit.get(0)
-                                                + " has used its share of the log, and takes no entries on this node until a snapshot frees space"
+                                                + " has used its share of the log, and"
+                                                + " takes no entries on this node until a"
+                                                + " snapshot frees space"
                                                 + (atLimit.size() > 1
                                                         ? ". Other groups are stopped too"
                                                         : ""),
-                                        "Run 'lockstep resources', and fix the snapshots of the group that holds most of log-disk, or raise storage.log-bytes and restart the node.")
+                                        "Run 'lockstep resources', and fix the snapshots"
+                                                + " of the group that holds most of log-disk, or"
+                                                + " raise storage.log-bytes and restart the node.")
                                 .inGroup(atLimit.get(0)));
     }
 
@@ -109,7 +114,9 @@ public final class ResourceChecks {
                                                         + name
                                                         + " quota is used in "
                                                         + Phrases.groups(names),
-                                                "Delete data, or raise the limit or the heap of all members. Writes that add data are refused at 100%.")
+                                                "Delete data, or raise the limit or the"
+                                                        + " heap of all members. Writes that add"
+                                                        + " data are refused at 100%.")
                                         .inGroup(names.get(0))));
         return findings.isEmpty()
                 ? List.of(HostFinding.ok("quota", "no quota is more than 80% used"))

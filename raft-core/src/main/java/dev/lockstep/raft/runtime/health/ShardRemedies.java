@@ -45,17 +45,22 @@ public final class ShardRemedies {
     private static @Nullable String remedy(String codeOrCheck) {
         return switch (codeOrCheck) {
             case MemberChecks.NODES ->
-                    "Start that node if it is down; otherwise run 'lockstep doctor' on it, and check the network. If it is gone for good, set a host list without it"
+                    "Start that node if it is down; otherwise run 'lockstep doctor' on"
+                            + " it, and check the network. If it is gone for good, set a host"
+                            + " list without it"
                             + COMMAND;
             case "voters" ->
                     "The loss of a sole voter's disk loses acknowledged writes. Set a list of at least three hosts"
                             + COMMAND;
             case "zones" -> "Set a list with hosts in at least three zones" + COMMAND;
             case "AMNESIA" ->
-                    "Check for a wrong path or an unmounted volume. If a majority is gone, see 'lockstep storage recover-group'. If only this replica's data is gone, set the host list again"
+                    "Check for a wrong path or an unmounted volume. If a majority is"
+                            + " gone, see 'lockstep storage recover-group'. If only this replica's"
+                            + " data is gone, set the host list again"
                             + COMMAND;
             case "LOG_REVERTED" ->
-                    "Start the node from its latest directory. If that is gone, start it without its log and stores, and set the host list again"
+                    "Start the node from its latest directory. If that is gone, start it"
+                            + " without its log and stores, and set the host list again"
                             + COMMAND;
             default -> null;
         };

@@ -114,7 +114,8 @@ public final class StoreCheck {
                             Phrases.groups(List.copyOf(open.keySet()))
                                     + ": the store in "
                                     + open.values().iterator().next()
-                                    + " is open to all local users. Unless that is intended, run 'chmod o-rwx' on the store's directory"));
+                                    + " is open to all local users. Unless that is intended, run"
+                                    + " 'chmod o-rwx' on the store's directory"));
         }
         return findings;
     }

@@ -84,8 +84,12 @@ public final class ZoneCheck {
                         NAME,
                         Phrases.groups(groups) + " " + spread.describe(),
                         spread.fatalZones().isEmpty()
-                                ? "Set the key 'zone' on each voter without one, after upgrading it if necessary, and start it."
-                                : "Spread the voters over at least three zones, with fewer than half in each: use 'lockstep members add', 'promote' or 'replace'. A witness is enough for the third zone.")
+                                ? "Set the key 'zone' on each voter without one, after"
+                                        + " upgrading it if necessary, and start it."
+                                : "Spread the voters over at least three zones, with"
+                                        + " fewer than half in each: use 'lockstep members"
+                                        + " add', 'promote' or 'replace'. A witness is enough"
+                                        + " for the third zone.")
                 .inGroup(groups.get(0));
     }
 }

@@ -133,7 +133,9 @@ public final class FaultRecorder {
             JvmErrors.rethrow(e);
             if (!isRetry) {
                 LOG.warn(
-                        "{}: the result of the comparison of states could not be recorded, so a restart may forget it. The host keeps trying: {}",
+                        "{}: the result of the comparison of states could not"
+                                + " be recorded, so a restart may forget it. The host"
+                                + " keeps trying: {}",
                         group,
                         Throwables.text(e));
             }

@@ -32,7 +32,14 @@ public record ComparisonStatus(Standing standing, @Nullable String cause, long s
         return switch (standing) {
             case PENDING -> "waits for its state to be compared with the other replicas'";
             case DIFFERS ->
-                    "has a state that differs from the other replicas', so it votes but serves no read, and no write unless another replica leads. If this host runs a new release, roll it back. If this state is right or the other host is lost, restart the host once with compare-state-on-open=false; a release that only computes stateHash differently must also raise stateHashVersion. To change what a command does or stores, follow 'Changing an effect or an encoding' in docs/operations/upgrading.md instead";
+                    "has a state that differs from the other replicas', so it votes but"
+                            + " serves no read, and no write unless another replica leads. If this"
+                            + " host runs a new release, roll it back. If this state is right or"
+                            + " the other host is lost, restart the host once with"
+                            + " compare-state-on-open=false; a release that only computes"
+                            + " stateHash differently must also raise stateHashVersion. To change"
+                            + " what a command does or stores, follow 'Changing an effect or an"
+                            + " encoding' in docs/operations/upgrading.md instead";
             case UNCOMPARED, CLEARED -> null;
         };
     }

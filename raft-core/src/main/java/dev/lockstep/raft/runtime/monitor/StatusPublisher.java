@@ -115,7 +115,8 @@ public final class StatusPublisher {
             log.warn(
                     LOG,
                     "{}: the results that sessions retain differ between replicas at index {}. That is harmless"
-                            + " after a release that changed a result; otherwise look for nondeterminism in apply. No replica halts",
+                            + " after a release that changed a result; otherwise look for"
+                            + " nondeterminism in apply. No replica halts",
                     group,
                     result.index());
             return;
@@ -156,15 +157,22 @@ public final class StatusPublisher {
                             + nodes
                             + " has not reported a comparable hash so far";
             case NO_MAJORITY ->
-                    "no majority agrees, so none halts, and responses can be wrong unless only one of them answers. Look for a release that changes a command's effect, or for nondeterminism in apply, such as a clock or a random value";
+                    "no majority agrees, so none halts, and responses can be wrong"
+                            + " unless only one of them answers. Look for a release that changes a"
+                            + " command's effect, or for nondeterminism in apply, such as a clock"
+                            + " or a random value";
             case OUTVOTED ->
                     "a majority agrees against "
                             + nodes
-                            + ", which is told to halt. The group continues with the majority's state. Keep that replica's directory until you know which side is right";
+                            + ", which is told to halt. The group continues with the"
+                            + " majority's state. Keep that replica's directory until you know"
+                            + " which side is right";
             case NEEDED_FOR_QUORUM ->
                     "a majority agrees against "
                             + nodes
-                            + ", which keeps running because the quorum needs it. Its responses can be wrong. Restore the other voters, and keep every directory until you know which side is right";
+                            + ", which keeps running because the quorum needs it. Its responses"
+                            + " can be wrong. Restore the other voters, and keep every directory"
+                            + " until you know which side is right";
             case AGREED, RESULTS_DIFFER -> "";
         };
     }

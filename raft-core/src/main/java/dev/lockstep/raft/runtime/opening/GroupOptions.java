@@ -221,7 +221,8 @@ public final class GroupOptions {
                             + options.snapshotChunkBytes()
                             + ", and "
                             + MESSAGE_OVERHEAD_BYTES
-                            + " bytes of overhead. Raise its limit (transport.max-frame-bytes) on every host, or lower these");
+                            + " bytes of overhead. Raise its limit (transport.max-frame-bytes) on"
+                            + " every host, or lower these");
         }
     }
 }

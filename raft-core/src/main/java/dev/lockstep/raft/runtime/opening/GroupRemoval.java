@@ -118,7 +118,8 @@ final class GroupRemoval {
                         kept.replica()
                                 + " is a member of it according to the local log (members: "
                                 + membership.replicas()
-                                + "). Remove it with 'lockstep members remove' or changeMembers first and wait until this "
+                                + "). Remove it with 'lockstep members remove' or changeMembers"
+                                + " first and wait until this "
                                 + "replica learns of that, or call removeThoughMember, which "
                                 + "affects the group like a lost disk");
     }

@@ -244,7 +244,9 @@ public final class HostGroups {
         for (NodeId founder : named) {
             if (!nodes.contains(founder) && unknownFounders.add(founder)) {
                 LOG.warn(
-                        "Ignoring founder {} of group {}: it is not among the peers {}. That is harmless if it has left the cluster; otherwise correct the founders or the peers",
+                        "Ignoring founder {} of group {}: it is not among the peers {}."
+                                + " That is harmless if it has left the cluster; otherwise correct"
+                                + " the founders or the peers",
                         founder,
                         group,
                         nodes);

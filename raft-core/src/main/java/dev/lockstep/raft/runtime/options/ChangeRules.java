@@ -25,7 +25,8 @@ public final class ChangeRules {
         if (next.leaseReads() && !configured.leaseReads()) {
             throw new IllegalArgumentException(
                     "lease-reads can be enabled only in the configuration, because a lease gives stale reads on a host"
-                            + " that can be suspended; check the hosts, then set it there and restart them one at a time");
+                            + " that can be suspended; check the hosts, then set it there and"
+                            + " restart them one at a time");
         }
         if (!next.leaseReads()) {
             return;

@@ -82,7 +82,8 @@ public final class Overrides {
             throw new IllegalArgumentException(
                     GroupKey.named(option) != null
                             ? option
-                                    + " cannot change at run time; change the configuration and restart the hosts one at a time"
+                                    + " cannot change at run time; change the configuration and"
+                                    + " restart the hosts one at a time"
                             : "'"
                                     + key
                                     + "' is not an option that can change at run time; those are "

@@ -179,7 +179,8 @@ public final class LocalProposals {
         fail(
                 proposal,
                 new Overloaded(
-                        "an earlier command of this client has not reached the leader's log, and this one must not overtake it",
+                        "an earlier command of this client has not reached the leader's"
+                                + " log, and this one must not overtake it",
                         Duration.ZERO));
     }
 

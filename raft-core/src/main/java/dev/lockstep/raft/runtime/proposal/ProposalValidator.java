@@ -140,7 +140,8 @@ public final class ProposalValidator {
                                 + " refused the command ("
                                 + e
                                 + "); nothing was done. "
-                                + "Check that clients and hosts use the same command format; during a deploy, this host may still run the old release");
+                                + "Check that clients and hosts use the same command format;"
+                                + " during a deploy, this host may still run the old release");
         refusal.initCause(e);
         return refusal;
     }

@@ -22,7 +22,8 @@ public final class RefusalCauses {
     public static NotDone overtaken() {
         return new NotDone(
                 NotDone.Reason.NO_LEADER,
-                "a later command overtook this one, because leadership was changing or a message was delayed; nothing was done. It is safe to retry");
+                "a later command overtook this one, because leadership was changing or"
+                        + " a message was delayed; nothing was done. It is safe to retry");
     }
 
     public static NotDone diskFull() {

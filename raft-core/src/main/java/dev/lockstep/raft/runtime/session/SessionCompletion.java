@@ -69,14 +69,16 @@ public final class SessionCompletion implements Completion {
                     didNotRun(
                             NotDone.Reason.SESSION_FULL,
                             "the limit on retained results was reached for this "
-                                    + "session (max-session-answers) or for the group (its quota, a share of the smallest memory budget), "
+                                    + "session (max-session-answers) or for the group (its quota, a"
+                                    + " share of the smallest memory budget), "
                                     + "because clients are still waiting for older results"
                                     + WHERE_TO_SEE_BUDGETS);
             case FORGOTTEN ->
                     next.unknown(
                             new OutcomeUnknown(
                                     "the result was discarded, because the client has released this "
-                                            + "sequence number or the replica had no memory for it; the command did not run "
+                                            + "sequence number or the replica had no memory for it;"
+                                            + " the command did not run "
                                             + "now, but an earlier attempt may have"));
             case TOO_MANY_SESSIONS ->
                     didNotRun(
@@ -84,7 +86,8 @@ public final class SessionCompletion implements Completion {
                             "group "
                                     + group
                                     + " has reached its limit on sessions (max-sessions) or "
-                                    + "their quota, a share of the smallest memory budget: close some sessions, or wait "
+                                    + "their quota, a share of the smallest memory budget: close"
+                                    + " some sessions, or wait "
                                     + "for idle ones to expire"
                                     + WHERE_TO_SEE_BUDGETS);
             case MALFORMED ->

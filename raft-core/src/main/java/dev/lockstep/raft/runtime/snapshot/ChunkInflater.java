@@ -111,7 +111,9 @@ public final class ChunkInflater {
             corrupt = id;
             log.warn(
                     LOG,
-                    "{}: {} sent a corrupt compressed chunk of snapshot {} ({}). The chunk was not stored, and the download continues uncompressed. If this recurs, check the network and the memory of both hosts",
+                    "{}: {} sent a corrupt compressed chunk of snapshot {} ({}). The"
+                            + " chunk was not stored, and the download continues uncompressed. If"
+                            + " this recurs, check the network and the memory of both hosts",
                     group,
                     from.node(),
                     id,

@@ -27,7 +27,8 @@ final class CopyFinding {
         String message =
                 "the state could not be copied for a lagging replica or a backup: "
                         + Throwables.text(cause)
-                        + ". This replica keeps running. Free space or repair its store, then check with 'lockstep backup'";
+                        + ". This replica keeps running. Free space or repair its store, then"
+                        + " check with 'lockstep backup'";
         view.setCopyFailure(message);
         hasRecurred = true;
         if (!isScheduled) {

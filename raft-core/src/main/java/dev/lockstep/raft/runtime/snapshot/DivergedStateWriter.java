@@ -95,7 +95,10 @@ final class DivergedStateWriter {
                     });
             log.warn(
                     LOG,
-                    "{}: the diverged state at index {} is kept. To see what differs, stop this host before you repair the replica, and run Replay.firstDifference on a copy of its directory (docs/guides/replay.md)",
+                    "{}: the diverged state at index {} is kept. To see what differs,"
+                            + " stop this host before you repair the replica, and run"
+                            + " Replay.firstDifference on a copy of its directory"
+                            + " (docs/guides/replay.md)",
                     group,
                     index);
         } catch (Throwable e) { // as for a snapshot, the work is discarded whole
@@ -115,7 +118,8 @@ final class DivergedStateWriter {
     private void warn(String cause) {
         log.warn(
                 LOG,
-                "{}: the diverged state could not be kept, so Replay may not find what differs. The log is intact. Cause: {}",
+                "{}: the diverged state could not be kept, so Replay may not find what"
+                        + " differs. The log is intact. Cause: {}",
                 group,
                 cause);
     }

@@ -82,7 +82,10 @@ final class SnapshotRequests {
             lostIndex = index;
             log.warn(
                     LOG,
-                    "{}: the snapshot at index {} is missing or corrupt ({}). The running state is intact, and a new snapshot replaces it; a leader that cannot take one hands over. Check the disk, and that nothing else changes the data directory",
+                    "{}: the snapshot at index {} is missing or corrupt ({}). The"
+                            + " running state is intact, and a new snapshot replaces it; a leader"
+                            + " that cannot take one hands over. Check the disk, and that nothing"
+                            + " else changes the data directory",
                     group,
                     index,
                     Throwables.text(cause));

@@ -140,14 +140,16 @@ public final class WitnessCheck implements RaftListener {
             ReplicaId member = configuration.membership().on(node);
             if (member == null && missing.add(node)) {
                 LOG.warn(
-                        "{} is listed in witnesses, but is not a member of group {} as of index {}. The setting changes no existing group. {}",
+                        "{} is listed in witnesses, but is not a member of group {} as"
+                                + " of index {}. The setting changes no existing group. {}",
                         node,
                         group,
                         configuration.index(),
                         addition(node));
             } else if (member != null && !member.isWitness() && full.add(node)) {
                 LOG.warn(
-                        "{} is listed in witnesses, but is a full replica of group {} as of index {}. The setting changes no existing group. {}",
+                        "{} is listed in witnesses, but is a full replica of group {} as"
+                                + " of index {}. The setting changes no existing group. {}",
                         node,
                         group,
                         configuration.index(),

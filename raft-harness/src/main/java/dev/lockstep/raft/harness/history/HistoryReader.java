@@ -57,7 +57,8 @@ public final class HistoryReader {
                     file
                             + " does not end with "
                             + HistoryWriter.END
-                            + ": the run was killed or the file was truncated. Writes may be missing, so it cannot be checked; repeat the run.");
+                            + ": the run was killed or the file was truncated. Writes may be"
+                            + " missing, so it cannot be checked; repeat the run.");
         }
     }
 

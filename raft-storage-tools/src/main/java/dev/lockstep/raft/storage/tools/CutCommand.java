@@ -150,7 +150,8 @@ final class CutCommand {
         terminal.print(
                 "Dropped entries may have been acknowledged; they are lost unless "
                         + "another replica has them. A truncated replica gets a new incarnation"
-                        + " and cannot vote until it rejoins with 'lockstep members replace' (for a shard, 'lockstep shards hosts'), "
+                        + " and cannot vote until it rejoins with 'lockstep members replace' (for a"
+                        + " shard, 'lockstep shards hosts'), "
                         + "which requires a quorum without it. If there is no such quorum, use "
                         + "'recover-group' or 'recover' to continue with this replica alone.");
         terminal.print(

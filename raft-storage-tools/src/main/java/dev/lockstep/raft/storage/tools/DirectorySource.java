@@ -187,7 +187,9 @@ final class DirectorySource implements ReplaySource {
 
     private RefusedException mismatch(String what) {
         return new RefusedException(
-                "the state machine's store does not match group '%s' in %s: %s. Nothing was changed. Copy the directory and the store from the same stopped host%s."
+                ("the state machine's store does not match group '%s' in %s: %s."
+                                + " Nothing was changed. Copy the directory and the store from the"
+                                + " same stopped host%s.")
                         .formatted(
                                 group,
                                 path,

@@ -109,7 +109,8 @@ final class InspectCommand {
         terminal.print("  replica %s", replica.id());
         if (replica.id().isWitness()) {
             terminal.print(
-                    "  WITNESS: stores no commands or state. Run 'recover' or 'export' on a full replica, even if its log is shorter.");
+                    "  WITNESS: stores no commands or state. Run 'recover' or 'export'"
+                            + " on a full replica, even if its log is shorter.");
         }
         if (loss != null) {
             terminal.print("  DAMAGED: %s", loss.message());

@@ -144,7 +144,11 @@ final class ReplayComparison<C, R> {
                         1,
                         later.index(),
                         null,
-                        "%s diverged by index %d, but %s starts at %d, so a command in between may explain this difference. To be sure, use an older backup, or a healthy host's directory and store while its log still has those commands. Here, %s"
+                        ("%s diverged by index %d, but %s starts at %d, so a"
+                                        + " command in between may explain this difference. To be"
+                                        + " sure, use an older backup, or a healthy host's"
+                                        + " directory and store while its log still has those"
+                                        + " commands. Here, %s")
                                 .formatted(halted, halted.index(), later, later.index(), state));
     }
 
@@ -204,7 +208,9 @@ final class ReplayComparison<C, R> {
                                 index,
                                 null,
                                 halted
-                                        + " did not halt with the replayed state: its host ran other code, apply is not deterministic, or a query changed the state. Here, "
+                                        + " did not halt with the replayed state: its host ran"
+                                        + " other code, apply is not deterministic, or a query"
+                                        + " changed the state. Here, "
                                         + state);
             }
         }

@@ -88,7 +88,8 @@ final class RestoreGroupCommand {
         ClusterId actual = backup.header().cluster();
         if (!actual.equals(expected)) {
             throw new RefusedException(
-                    "%s is a backup of cluster %s, not of %s. Nothing was changed. If it is the right one, pass --from-cluster %2$s."
+                    ("%s is a backup of cluster %s, not of %s. Nothing was"
+                                    + " changed. If it is the right one, pass --from-cluster %2$s.")
                             .formatted(backup.backup().file(), actual, expected));
         }
     }

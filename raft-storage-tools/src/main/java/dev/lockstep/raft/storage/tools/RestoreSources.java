@@ -128,7 +128,8 @@ final class RestoreSources {
                 if (manifest != null && !manifest.lists(backup)) {
                     throw new RefusedException(
                             file
-                                    + " is not the file that its set recorded. Nothing was changed. To use it, name it instead of the set.");
+                                    + " is not the file that its set recorded. Nothing was"
+                                    + " changed. To use it, name it instead of the set.");
                 }
                 backups.add(backup);
             }

@@ -190,7 +190,8 @@ final class StateDifference {
         }
         String bytes = ofSnapshots(first, second);
         return bytes != null && holdsFiles(first, second)
-                ? "the checkpoints differ, as a database's files can for equal states. Implement stateHash or ComparableState to be sure. Here, "
+                ? "the checkpoints differ, as a database's files can for equal states."
+                        + " Implement stateHash or ComparableState to be sure. Here, "
                         + bytes
                 : bytes;
     }

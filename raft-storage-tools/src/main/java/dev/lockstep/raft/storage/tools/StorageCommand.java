@@ -479,7 +479,8 @@ final class StorageCommand {
     @Command(
             name = "restore-group",
             description = {
-                "Restores groups or shards from their backups onto one host. The cluster keeps its name and its other groups.",
+                "Restores groups or shards from their backups onto one host. The cluster"
+                        + " keeps its name and its other groups.",
                 "Writes to these groups after the backup are lost."
             })
     int restoreGroup(
@@ -652,7 +653,8 @@ final class StorageCommand {
             @Option(
                             names = "--claim",
                             description =
-                                    "Take over the volume at --to from a directory that was copied here and no longer exists.")
+                                    "Take over the volume at --to from a directory that"
+                                            + " was copied here and no longer exists.")
                     boolean claim,
             @Mixin Confirmation confirmation)
             throws IOException {

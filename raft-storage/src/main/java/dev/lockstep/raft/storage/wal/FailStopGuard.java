@@ -81,7 +81,8 @@ final class FailStopGuard {
                             + disk
                             + " has stopped because a file is missing: "
                             + LogText.reason(cause)
-                            + ". If it was moved, put it back and restart. Otherwise this host has lost data that it acknowledged: replace the node.";
+                            + ". If it was moved, put it back and restart. Otherwise this host has"
+                            + " lost data that it acknowledged: replace the node.";
             return new StorageException(new Fault(Fault.Code.STORAGE_FAILED, message), cause);
         }
         return new StorageException(

@@ -263,7 +263,8 @@ public final class ReplicatedGroup<M extends StateMachine> {
         return durable && hasFault(Fault.Code.STATE_MISMATCH)
                 ? "\nA restarted replica of "
                         + name
-                        + " needs its earlier store. Open the group with RaftCluster.openDurable, and keep the store in the given directory."
+                        + " needs its earlier store. Open the group with RaftCluster.openDurable,"
+                        + " and keep the store in the given directory."
                 : "";
     }
 

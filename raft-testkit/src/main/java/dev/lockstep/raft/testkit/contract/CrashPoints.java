@@ -150,7 +150,8 @@ final class CrashPoints {
             throw new AssertionError(
                     "commit() does not change "
                             + changed
-                            + " atomically: a crash after any one of them breaks the store. If a temporary journal protects them, override commitsThroughJournal()",
+                            + " atomically: a crash after any one of them breaks the store. If a"
+                            + " temporary journal protects them, override commitsThroughJournal()",
                     failure);
         }
     }

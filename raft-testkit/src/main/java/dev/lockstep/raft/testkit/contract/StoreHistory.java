@@ -60,7 +60,8 @@ record StoreHistory(Contents empty, List<Batch> batches) {
                         seen.add(store.view().answers()),
                         "queries() cannot tell the state after "
                                 + index
-                                + " commands from an earlier one, so lost data would go unnoticed. Query everything that command() changes");
+                                + " commands from an earlier one, so lost data would go"
+                                + " unnoticed. Query everything that command() changes");
                 batches.add(new Batch(commands, responses, views, store.contents()));
             }
             return new StoreHistory(empty, batches);

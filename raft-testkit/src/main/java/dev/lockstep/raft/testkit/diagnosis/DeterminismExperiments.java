@@ -27,7 +27,8 @@ final class DeterminismExperiments {
             return null;
         }
         return first.finding(
-                "instances share state: commands applied to one instance changed another. Keep the state in instance fields, and create new state in the factory."
+                "instances share state: commands applied to one instance changed another."
+                        + " Keep the state in instance fields, and create new state in the factory."
                         + changedStatics(),
                 "before",
                 "after");
@@ -85,7 +86,8 @@ final class DeterminismExperiments {
         }
         if (!Values.isPermutation(first, instance.save())) {
             return new Finding(
-                    "compareSnapshots() does not suit this state machine: two snapshots of one unchanged instance differ. Use compareStates instead.",
+                    "compareSnapshots() does not suit this state machine: two snapshots"
+                            + " of one unchanged instance differ. Use compareStates instead.",
                     null);
         }
         Difference difference = new Difference(Difference.SNAPSHOT, first, other);
@@ -95,22 +97,29 @@ final class DeterminismExperiments {
     private String cause(List<Difference> differences) {
         Difference first = differences.get(0);
         if (first.what().equals(Difference.VIEW) && lacksEquals(first)) {
-            return "the view of the state is compared by identity. Return a value that implements equals(), such as a map of records.";
+            return "the view of the state is compared by identity. Return a value that"
+                    + " implements equals(), such as a map of records.";
         }
         if (differences.stream().allMatch(Clocks::explain)) {
             return "the state machine reads the system clock. Use Command.timestampMillis().";
         }
         if (differences.stream().allMatch(Difference::isReordering)) {
-            return "the iteration order differs between instances, as in a hash table whose keys have identity hash codes. Use a sorted collection.";
+            return "the iteration order differs between instances, as in a hash table whose"
+                    + " keys have identity hash codes. Use a sorted collection.";
         }
         if (differences.stream().allMatch(each -> each.what().equals(Difference.HASH))) {
-            return "stateHash() differs between new instances that applied the same commands and gave the same results. Remove identity hash codes, random numbers and clock values from the hash and the state.";
+            return "stateHash() differs between new instances that applied the same commands"
+                    + " and gave the same results. Remove identity hash codes, random numbers and"
+                    + " clock values from the hash and the state.";
         }
         if (differences.stream().allMatch(each -> each.what().equals(Difference.HASHER))) {
-            return "the state's hash differs between new instances that applied the same commands and gave the same results. Remove identity hash codes, random numbers and clock values from the state and its hasher.";
+            return "the state's hash differs between new instances that applied the same"
+                    + " commands and gave the same results. Remove identity hash codes, random"
+                    + " numbers and clock values from the state and its hasher.";
         }
         String statics = changedStatics();
-        return "the state machine isn't deterministic: new instances disagree after the same commands, without any snapshot. Look for "
+        return "the state machine isn't deterministic: new instances disagree after the same"
+                + " commands, without any snapshot. Look for "
                 + (statics.isEmpty()
                         ? "random numbers, identity hash codes, a clock or other outside input."
                         : "state shared through a static field, then for random numbers or a clock."

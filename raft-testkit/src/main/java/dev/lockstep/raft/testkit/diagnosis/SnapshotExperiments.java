@@ -71,13 +71,16 @@ final class SnapshotExperiments {
                             + " bytes unread. Read everything that writeTo() writes.";
         } else if (onlyReorders(difference)) {
             cause =
-                    "the iteration order changes when a snapshot is restored. Use a sorted collection, or preserve the order.";
+                    "the iteration order changes when a snapshot is restored. Use a"
+                            + " sorted collection, or preserve the order.";
         } else if (restoreAltersSnapshot(position, snapshot, copy)) {
             cause =
-                    "restore() does not rebuild the state that the snapshot holds. Read and assign every field in the order written.";
+                    "restore() does not rebuild the state that the snapshot holds. Read"
+                            + " and assign every field in the order written.";
         } else {
             cause =
-                    "state is missing from the snapshot. Write every field in snapshot(), or recompute it in restore().";
+                    "state is missing from the snapshot. Write every field in"
+                            + " snapshot(), or recompute it in restore().";
         }
         return difference.finding(
                 cause + fields, "original", "restored after " + position + " commands");
@@ -128,7 +131,9 @@ final class SnapshotExperiments {
                                                     .save(trials.commands(position, written))));
             if (difference != null) {
                 return difference.finding(
-                        "the snapshot shares mutable state with the state machine: commands applied between snapshot() and writeTo() change it. Make a deep copy in snapshot().",
+                        "the snapshot shares mutable state with the state machine:"
+                                + " commands applied between snapshot() and writeTo() change it."
+                                + " Make a deep copy in snapshot().",
                         "snapshot written at once",
                         "snapshot written later");
             }
@@ -146,7 +151,8 @@ final class SnapshotExperiments {
                                 ? ""
                                 : fields(position, restored(older, snapshot));
                 return difference.finding(
-                        "restore() does not clear the previous state. A lagging replica restores into a used instance, so replace all of its state."
+                        "restore() does not clear the previous state. A lagging replica"
+                                + " restores into a used instance, so replace all of its state."
                                 + fields,
                         "restored into a new instance",
                         "restored into a used instance");

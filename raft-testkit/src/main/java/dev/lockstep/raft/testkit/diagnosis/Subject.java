@@ -85,7 +85,8 @@ public final class Subject implements AutoCloseable {
                     Object deadline = Trials.deadline((Instance) replica);
                     if (!deadline.equals(Trials.deadline(fresh))) {
                         throw new AssertionError(
-                                "the next scheduled commands differ after the same commands. Compute the deadline from the state alone"
+                                "the next scheduled commands differ after the same"
+                                        + " commands. Compute the deadline from the state alone"
                                         + Values.difference(
                                                 "new instance",
                                                 Trials.deadline(fresh),

@@ -41,7 +41,8 @@ import org.jspecify.annotations.Nullable;
  * vote term=4 last=2:3           vote-reply term=4 granted=true
  * append term=4 previous=2:3 [entries=3:4,4:5] [commit=3]
  * accepted term=4 match=5        rejected term=4 previous=3 hint=1:2
- * heartbeat term=4 [commit=3] [round=1] [cut-off]    heartbeat-reply term=4 round=1 [promise=1000000] [stalled=1500] [priority=40]
+ * heartbeat term=4 [commit=3] [round=1] [cut-off]
+ * heartbeat-reply term=4 round=1 [promise=1000000] [stalled=1500] [priority=40]
  * read-index term=4 id=7 [by-lease]         read-index-reply term=4 id=7 granted=true index=3
  * timeout-now term=4             resignation term=4
  * sleep-request term=4 last=4:5 attempt=1   sleep-reply term=4 attempt=1 [asleep]

@@ -116,9 +116,11 @@ final class Baseline {
             } catch (AssertionError e) {
                 throw new AssertionError(
                         previous
-                                + " cannot apply a committed command, so its replicas halt and a rollback is impossible: "
+                                + " cannot apply a committed command, so its replicas halt and a"
+                                + " rollback is impossible: "
                                 + e.getMessage()
-                                + "\n  A new command must be held back by a commandSchema() or a version gate. Rollback also ends when a timer proposes one.",
+                                + "\n  A new command must be held back by a commandSchema() or a"
+                                + " version gate. Rollback also ends when a timer proposes one.",
                         e.getCause());
             }
             log.put(command.position().index(), applied);
@@ -175,7 +177,8 @@ final class Baseline {
                         + node
                         + " is not what "
                         + previous
-                        + " makes of the same commands. A command has another effect, a snapshot has lost a write, or a query has changed the state");
+                        + " makes of the same commands. A command has another effect, a snapshot"
+                        + " has lost a write, or a query has changed the state");
         Replica upgraded = restored(next, release, snapshot);
         Payload again = by(next + " cannot take a snapshot", upgraded::snapshot);
         requireState(

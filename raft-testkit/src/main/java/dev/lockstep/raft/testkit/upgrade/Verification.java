@@ -28,9 +28,12 @@ record Verification(
     private static final String REPLAYED = "after replaying the commands";
     private static final String RESTORED = "after restoring the snapshot";
     private static final String NEW_EFFECT =
-            "\n  If an existing command has a new effect, undo that and add a new command: replicas would diverge. Call allowFormatChange only if the stored format alone changed, because it also turns off the check for divergence.";
+            "\n  If an existing command has a new effect, undo that and add a new"
+                    + " command: replicas would diverge. Call allowFormatChange only if the stored"
+                    + " format alone changed, because it also turns off the check for divergence.";
     private static final String ONLY_BYTES =
-            "\n  Only its snapshot shows this store's state. If the bytes vary for equal states, add queries(), or implement stateHash or ComparableState.";
+            "\n  Only its snapshot shows this store's state. If the bytes vary for equal"
+                    + " states, add queries(), or implement stateHash or ComparableState.";
 
     /** Throws an {@link AssertionError} at the first difference. */
     void run() {

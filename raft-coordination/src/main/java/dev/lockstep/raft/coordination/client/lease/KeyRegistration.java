@@ -157,7 +157,8 @@ public final class KeyRegistration implements Registration {
         boolean replaced = entry != null && !bound && former.isEmpty();
         if (replaced && owner != null) {
             LOG.warn(
-                    "Another writer has replaced the registered key '{}' in map {}. The registration writes it again once it is deleted",
+                    "Another writer has replaced the registered key '{}' in map {}. The"
+                            + " registration writes it again once it is deleted",
                     LogText.escape(key),
                     LogText.escape(map));
         }

@@ -164,7 +164,8 @@ public final class LeaseKeeper {
             List<KeptLease> ended = List.copyOf(leases.values());
             if (!ended.isEmpty()) {
                 LOG.warn(
-                        "Lost {} lease(s) in group {}, with their locks and keys: the group has another history, or their session has expired",
+                        "Lost {} lease(s) in group {}, with their locks and keys: the"
+                                + " group has another history, or their session has expired",
                         ended.size(),
                         connection.group().id());
             }
