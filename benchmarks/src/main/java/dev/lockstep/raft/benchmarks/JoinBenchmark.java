@@ -4,11 +4,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.Stream;
 
 /**
  * Grows the state of a group on three host processes with default options, then adds a fourth under
@@ -158,14 +156,8 @@ public final class JoinBenchmark {
 
     private synchronized void cleanUp() {
         hosts.forEach(host -> host.jvm().kill());
-        if (Files.exists(directory)) {
-            try (Stream<Path> files = Files.walk(directory)) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(file);
-                }
-            } catch (IOException e) {
+        try { DiskUsage.delete(directory); } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-        }
     }
 }

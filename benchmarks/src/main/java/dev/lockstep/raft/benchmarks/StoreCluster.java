@@ -9,13 +9,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
 
 /** The processes, links and files of {@link StoreBenchmark}. Only the sender votes. */
 final class StoreCluster implements Closeable {
@@ -114,13 +112,6 @@ final class StoreCluster implements Closeable {
         Objects.requireNonNull(hosts.remove(node)).jvm().kill();
     }
 
-    static void delete(Path directory) throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
-    }
 
     @Override
     public synchronized void close() {
@@ -130,7 +121,7 @@ final class StoreCluster implements Closeable {
                 link.close();
             }
             if (Files.exists(directory)) {
-                delete(directory);
+                DiskUsage.delete(directory);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);

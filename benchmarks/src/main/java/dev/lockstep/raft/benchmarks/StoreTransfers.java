@@ -85,7 +85,7 @@ final class StoreTransfers {
         execute("cp", "-a", "--reflink=never", cluster.store(SENDER).toString(), copy.toString());
         execute("sync", "-f", copy.toString());
         double seconds = secondsSince(startNanos);
-        StoreCluster.delete(copy);
+        DiskUsage.delete(copy);
         execute("sync", "-f", cluster.home(SENDER).toString());
         return seconds;
     }
@@ -131,7 +131,7 @@ final class StoreTransfers {
         }
         cluster.kill(node);
         cluster.ask(SENDER, "remove " + node);
-        StoreCluster.delete(cluster.home(node));
+        DiskUsage.delete(cluster.home(node));
     }
 
     private DiskUsage watch(String node) throws IOException {

@@ -72,9 +72,6 @@ final class QueueLock implements FencedLock {
                 new QueueLock(write, read, permits, holds));
     }
 
-    PermitRequest request() {
-        return request;
-    }
 
     @Override
     public void lock() {

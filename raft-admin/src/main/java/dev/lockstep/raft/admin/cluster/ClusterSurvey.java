@@ -52,10 +52,6 @@ public final class ClusterSurvey {
         return surveys.get().thenApply(Survey::info);
     }
 
-    /** Returns the cluster's current state with the reports that it is based on. */
-    public CompletableFuture<Survey> current() {
-        return surveys.get();
-    }
 
     /** Finds the nodes that have a group open: the leader first and witnesses last. */
     public CompletableFuture<List<String>> locate(String group, boolean leaderOnly) {

@@ -58,10 +58,6 @@ final class DiskRecords {
         return replica == null ? null : records.get(replica);
     }
 
-    /** Returns the record of a current or former replica, or null if it is unknown. */
-    @Nullable ReplicaRecord of(ReplicaId replica) {
-        return records.get(replica);
-    }
 
     /** Counts the replicas that satisfy the predicate. */
     int count(Predicate<ReplicaRecord> what) {

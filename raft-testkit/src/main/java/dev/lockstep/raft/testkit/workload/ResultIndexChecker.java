@@ -126,9 +126,6 @@ public final class ResultIndexChecker {
         }
     }
 
-    long count() {
-        return seen.size();
-    }
 
     private long leastIndex(Seen read) {
         if (isLinearizable(read.level())) {

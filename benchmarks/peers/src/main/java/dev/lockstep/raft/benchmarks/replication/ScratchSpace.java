@@ -1,13 +1,12 @@
 package dev.lockstep.raft.benchmarks.replication;
 
+import dev.lockstep.raft.benchmarks.DiskUsage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.stream.Stream;
 
 /** Directories that are deleted on close, or when the run is interrupted. */
 final class ScratchSpace implements AutoCloseable {
@@ -34,11 +33,7 @@ final class ScratchSpace implements AutoCloseable {
     @Override
     public void close() {
         for (Path root = directories.poll(); root != null; root = directories.poll()) {
-            try (Stream<Path> files = Files.walk(root)) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.deleteIfExists(file);
-                }
-            } catch (IOException | UncheckedIOException e) {
+            try { DiskUsage.delete(root); } catch (IOException | UncheckedIOException e) {
                 System.err.println("could not delete " + root + "; delete it to free space: " + e);
             }
         }
