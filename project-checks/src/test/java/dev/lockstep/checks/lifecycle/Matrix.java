@@ -27,8 +27,7 @@ import org.junit.jupiter.api.DynamicTest;
  *   <li>Every full replica has applied each acknowledged write once, and no refused write. No
  *       answer is wrong.
  *   <li>Healthy hosts stay ready. They may lack a leader for 5 s after a member stops or leaves.
- *       Real hosts have no such limit, because a busy machine can cause an election. Shards move
- *       their leaders, which may take 50 ms at any time.
+ *       Real hosts have no such limit, because a busy machine can cause an election.
  *   <li>At the steps that a scenario names, each host reports exactly the expected findings, and at
  *       the end none.
  *   <li>Shards end with even replicas and leaders, and no host keeps the log or store of a shard

@@ -22,7 +22,7 @@ import dev.lockstep.raft.runtime.health.TimerCheck;
 import dev.lockstep.raft.runtime.health.VolumeCheck;
 import dev.lockstep.raft.runtime.health.ZoneCheck;
 import dev.lockstep.raft.runtime.monitor.GroupView;
-import dev.lockstep.raft.runtime.monitor.Participation.Origin;
+import dev.lockstep.raft.runtime.monitor.Participation.OriginState;
 import dev.lockstep.raft.runtime.opening.OptionChanger;
 import dev.lockstep.raft.runtime.witness.WitnessCheck;
 import dev.lockstep.raft.spi.Clock;
@@ -187,7 +187,7 @@ public final class HostFindings {
                             && !group.view().awaitsVoters();
             boolean isOutside =
                     MemberChecks.excludes(group.view(), self) || scope.isUninvolved(group);
-            if (group.view().participation().origin() == Origin.LOST || !(isOutside || isMoving)) {
+            if (group.view().participation().origin() == OriginState.LOST || !(isOutside || isMoving)) {
                 required.put(name, group.view());
             }
             handles.put(name, group);

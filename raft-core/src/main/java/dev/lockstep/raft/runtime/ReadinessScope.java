@@ -7,7 +7,7 @@ import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.health.MemberChecks;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.monitor.Participation;
-import dev.lockstep.raft.runtime.monitor.Participation.Origin;
+import dev.lockstep.raft.runtime.monitor.Participation.OriginState;
 import dev.lockstep.raft.runtime.witness.WitnessCheck;
 import java.util.List;
 import java.util.function.Predicate;
@@ -44,7 +44,7 @@ final class ReadinessScope {
         this.witnesses = witnesses;
         this.groups = groups;
         startedAsMember =
-                groups.stream().anyMatch(g -> g.view().participation().origin() == Origin.STORED);
+                groups.stream().anyMatch(g -> g.view().participation().origin() == OriginState.STORED);
         serves =
                 groups.stream()
                         .anyMatch(g -> g.view().participation().isMember() && isReady.test(g));
@@ -53,7 +53,7 @@ final class ReadinessScope {
     /** Returns whether this host is a listed witness that has no part in the group. */
     boolean isUninvolved(GroupHandle group) {
         return witnesses.isUninvolved(group.view())
-                && group.view().participation().origin() != Origin.LOST;
+                && group.view().participation().origin() != OriginState.LOST;
     }
 
     static boolean isWitnessReplica(GroupHandle group) {
@@ -94,7 +94,7 @@ final class ReadinessScope {
         if (!serves || view.hasFailedComparison()) {
             return false;
         }
-        if (hasServed(group) || part.origin() == Origin.STORED) {
+        if (hasServed(group) || part.origin() == OriginState.STORED) {
             return fault == null && MemberChecks.excludes(view, self);
         }
         boolean isPastStart =

@@ -4,7 +4,7 @@ import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.monitor.Participation;
-import dev.lockstep.raft.runtime.monitor.Participation.Origin;
+import dev.lockstep.raft.runtime.monitor.Participation.OriginState;
 import dev.lockstep.raft.runtime.turn.CoreLoop;
 import dev.lockstep.raft.runtime.witness.GroupNames;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -77,7 +77,7 @@ final class RoleQueries implements RaftListener {
         return (startedWithGroups
                         || part.wasAddedToServingHost()
                         || ReadinessScope.isWitnessReplica(group))
-                && (part.origin() == Origin.UNKNOWN || part.origin() == Origin.LOST)
+                && (part.origin() == OriginState.UNKNOWN || part.origin() == OriginState.LOST)
                 && !part.isMember()
                 && !ReadinessScope.hasServed(group)
                 && group.context().refusal() == null;

@@ -10,8 +10,20 @@ import dev.lockstep.raft.runtime.peer.PeerRequest.NodeRole;
  * never the protocol. Thread-safe.
  */
 public final class Participation {
-    /** How the replica came to this host. */
-    public enum Origin {
+    /**
+     * A state machine that tracks how the replica came to this host. It starts at {@code UNKNOWN}.
+     *
+     * <pre>
+     * From     To        When
+     * any      STORED    the configuration on disk has the replica as a member
+     * any      LOST      the replica is reset
+     * UNKNOWN  LOST      the leader reports VOTER, or COMPLETING unless added to a serving host
+     * UNKNOWN  NEW       the leader reports anything else
+     * LOST     NEW       the leader reports NONE
+     * LOST     REPLACED  a later configuration has the replica as a member
+     * </pre>
+     */
+    public enum OriginState {
         UNKNOWN,
         /** It was a member when it was opened, and has its data. */
         STORED,
@@ -23,13 +35,13 @@ public final class Participation {
         NEW
     }
 
-    private volatile Origin origin = Origin.UNKNOWN;
+    private volatile OriginState origin = OriginState.UNKNOWN;
     private volatile boolean member;
     private volatile boolean voter;
     private volatile boolean addedToServingHost;
     private volatile long presumedNewUntilNanos = Long.MIN_VALUE;
 
-    public Origin origin() {
+    public OriginState origin() {
         return origin;
     }
 
@@ -48,8 +60,8 @@ public final class Participation {
 
     /** Returns whether the replica is new, or is taken for new while the leader is being asked. */
     public boolean isNew(long nowNanos) {
-        Origin known = origin;
-        return known == Origin.NEW || (known == Origin.UNKNOWN && nowNanos < presumedNewUntilNanos);
+        OriginState known = origin;
+        return known == OriginState.NEW || (known == OriginState.UNKNOWN && nowNanos < presumedNewUntilNanos);
     }
 
     public void addedToServingHost() {
@@ -65,12 +77,12 @@ public final class Participation {
      * only its removal makes it new.
      */
     public synchronized void leaderReported(NodeRole role) {
-        if (origin == Origin.UNKNOWN) {
+        if (origin == OriginState.UNKNOWN) {
             // A host that restarts during a replacement has forgotten that it was a voter.
             boolean mayReplace = role == NodeRole.COMPLETING && !addedToServingHost;
-            origin = role == NodeRole.VOTER || mayReplace ? Origin.LOST : Origin.NEW;
-        } else if (origin == Origin.LOST && role == NodeRole.NONE) {
-            origin = Origin.NEW;
+            origin = role == NodeRole.VOTER || mayReplace ? OriginState.LOST : OriginState.NEW;
+        } else if (origin == OriginState.LOST && role == NodeRole.NONE) {
+            origin = OriginState.NEW;
         }
     }
 
@@ -78,14 +90,14 @@ public final class Participation {
         member = members.contains(self) && !members.joining().contains(self);
         voter = members.isVoter(self);
         if (isFromDisk && member) {
-            origin = Origin.STORED;
-        } else if (origin == Origin.LOST && member) {
-            origin = Origin.REPLACED;
+            origin = OriginState.STORED;
+        } else if (origin == OriginState.LOST && member) {
+            origin = OriginState.REPLACED;
         }
     }
 
     synchronized void reset() {
-        origin = Origin.LOST;
+        origin = OriginState.LOST;
         member = false;
         voter = false;
     }

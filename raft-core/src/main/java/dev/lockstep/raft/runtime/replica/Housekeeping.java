@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * the status. It runs only after a timer or an event other than a write, which is at least once per
  * heartbeat on a leader. Confined to the core loop.
  */
-public final class Housekeeping {
+final class Housekeeping {
     private final CoreDriver driver;
     private final RaftCore core;
     private final GroupContext context;

@@ -15,7 +15,6 @@ import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.StatusPublisher;
 import dev.lockstep.raft.runtime.options.OptionsSource;
-import dev.lockstep.raft.runtime.replica.Housekeeping;
 import dev.lockstep.raft.runtime.time.LogClockSync;
 import java.util.List;
 import org.slf4j.Logger;
@@ -41,7 +40,7 @@ public final class CoreDriver implements OptionsSource {
     /** Whether {@link SharedAccounts#followersBesideWitness} counts this replica. */
     private boolean counted;
 
-    /** Whether an event other than a write has occurred since the last {@link Housekeeping}. */
+    /** Whether an event other than a write has occurred since the last housekeeping. */
     private boolean isTickDue = true;
 
     // The latest reading of both clocks.
