@@ -2,6 +2,10 @@ package dev.lockstep.raft.rocksdb;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.rocksdb.key.KeyComponent;
+import dev.lockstep.raft.rocksdb.key.KeyLayout;
+import dev.lockstep.raft.rocksdb.key.KeyReader;
+import dev.lockstep.raft.rocksdb.key.KeyWriter;
 import dev.lockstep.raft.spi.DescribedFormat;
 import dev.lockstep.raft.spi.FormatChange;
 import java.util.List;

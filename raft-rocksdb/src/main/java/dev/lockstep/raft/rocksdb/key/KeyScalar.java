@@ -1,4 +1,4 @@
-package dev.lockstep.raft.rocksdb;
+package dev.lockstep.raft.rocksdb.key;
 
 import dev.lockstep.raft.model.Payload;
 import java.lang.invoke.MethodType;

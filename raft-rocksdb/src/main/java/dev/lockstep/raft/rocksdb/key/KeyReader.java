@@ -1,14 +1,14 @@
-package dev.lockstep.raft.rocksdb;
+package dev.lockstep.raft.rocksdb.key;
 
 import dev.lockstep.raft.model.Payload;
 import java.io.ByteArrayOutputStream;
 
 /** Reverses {@link KeyWriter}, and throws {@link IllegalArgumentException} for other input. */
-final class KeyReader {
+public final class KeyReader {
     private final Payload bytes;
     private int position;
 
-    KeyReader(Payload bytes) {
+    public KeyReader(Payload bytes) {
         this.bytes = bytes;
     }
 
@@ -86,7 +86,7 @@ final class KeyReader {
         return value;
     }
 
-    void end() {
+    public void end() {
         require(position == bytes.size(), "the end of the key");
     }
 

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.rocksdb;
+package dev.lockstep.raft.rocksdb.key;
 
 import dev.lockstep.raft.spi.RejectedValueException;
 import java.lang.reflect.AccessibleObject;
@@ -12,9 +12,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Writes and reads a composite key, or one of its components. Immutable. */
-abstract sealed class KeyComponent {
+public abstract sealed class KeyComponent {
     /** The key's simple name, and the names of the components that lead here, joined by dots. */
-    final String path;
+    public final String path;
 
     final Class<?> type;
 
@@ -24,7 +24,7 @@ abstract sealed class KeyComponent {
     }
 
     /** Writes a value, and throws {@link IllegalArgumentException} if it has another type. */
-    final void write(KeyWriter out, @Nullable Object value) {
+    public final void write(KeyWriter out, @Nullable Object value) {
         if (value == null) {
             throw new IllegalArgumentException(path + " is null, which a key cannot hold");
         }
@@ -39,10 +39,10 @@ abstract sealed class KeyComponent {
 
     abstract void writeChecked(KeyWriter out, Object value);
 
-    abstract Object read(KeyReader in);
+    public abstract Object read(KeyReader in);
 
     /** Returns the scalars in the order in which they are stored. */
-    abstract Stream<KeyLayout.Field> fields();
+    public abstract Stream<KeyLayout.Field> fields();
 
     private static final class Scalar extends KeyComponent {
         private final KeyScalar scalar;
@@ -66,24 +66,24 @@ abstract sealed class KeyComponent {
         }
 
         @Override
-        Object read(KeyReader in) {
+        public Object read(KeyReader in) {
             return scalar.reader().apply(in);
         }
 
         @Override
-        Stream<KeyLayout.Field> fields() {
+        public Stream<KeyLayout.Field> fields() {
             String withinKey = path.substring(path.indexOf('.') + 1);
             return Stream.of(new KeyLayout.Field(withinKey, scalar.name(), scalar.constants()));
         }
     }
 
     /** A record, which is stored as its components and nothing else. */
-    static final class Composite extends KeyComponent {
-        final List<KeyComponent> components = new ArrayList<>();
+    public static final class Composite extends KeyComponent {
+        public final List<KeyComponent> components = new ArrayList<>();
         private final List<Method> accessors = new ArrayList<>();
         private final Constructor<?> constructor;
 
-        Composite(String path, Class<?> type, List<Class<?>> enclosing) {
+        public Composite(String path, Class<?> type, List<Class<?>> enclosing) {
             super(path, type);
             RecordComponent[] declared = type.getRecordComponents();
             if (declared == null || declared.length == 0) {
@@ -137,7 +137,7 @@ abstract sealed class KeyComponent {
         }
 
         @Override
-        Object read(KeyReader in) {
+        public Object read(KeyReader in) {
             Object[] values = new Object[components.size()];
             for (int i = 0; i < values.length; i++) {
                 values[i] = components.get(i).read(in);
@@ -158,7 +158,7 @@ abstract sealed class KeyComponent {
         }
 
         @Override
-        Stream<KeyLayout.Field> fields() {
+        public Stream<KeyLayout.Field> fields() {
             return components.stream().flatMap(KeyComponent::fields);
         }
     }

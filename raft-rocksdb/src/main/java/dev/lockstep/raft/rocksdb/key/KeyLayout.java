@@ -1,4 +1,4 @@
-package dev.lockstep.raft.rocksdb;
+package dev.lockstep.raft.rocksdb.key;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
  * The scalars of a composite key, in stored order. Stores and recordings hold its description: a
  * header, and for each scalar a line with its path, its type and any enum constants.
  */
-record KeyLayout(List<Field> fields) {
+public record KeyLayout(List<Field> fields) {
     private static final String HEADER = "composite key 1\n";
 
-    record Field(String path, String type, List<String> constants) {
+    public record Field(String path, String type, List<String> constants) {
         boolean reads(Field earlier) {
             int width = KeyScalar.INTEGERS.indexOf(earlier.type);
             return type.equals(earlier.type)
@@ -22,7 +22,7 @@ record KeyLayout(List<Field> fields) {
         }
     }
 
-    String describe() {
+    public String describe() {
         StringBuilder text = new StringBuilder(HEADER);
         for (Field field : fields) {
             text.append(field.path).append(' ').append(field.type);
@@ -33,7 +33,7 @@ record KeyLayout(List<Field> fields) {
     }
 
     /** Returns null for the description of another kind of codec. */
-    static @Nullable KeyLayout parse(String description) {
+    public static @Nullable KeyLayout parse(String description) {
         if (!description.startsWith(HEADER)) {
             return null;
         }
@@ -47,7 +47,7 @@ record KeyLayout(List<Field> fields) {
     }
 
     /** Returns all changes that keep this layout from reading earlier keys unchanged. */
-    List<String> changesSince(KeyLayout earlier) {
+    public List<String> changesSince(KeyLayout earlier) {
         if (fields.size() != earlier.fields.size()) {
             return List.of("the components changed from " + earlier + " to " + this);
         }
@@ -65,7 +65,7 @@ record KeyLayout(List<Field> fields) {
     }
 
     /** Returns the changes after which an earlier key may decode, but to another meaning. */
-    List<String> movesSince(KeyLayout earlier) {
+    public List<String> movesSince(KeyLayout earlier) {
         if (fields.size() != earlier.fields.size()) {
             return List.of();
         }

@@ -1,10 +1,10 @@
-package dev.lockstep.raft.rocksdb;
+package dev.lockstep.raft.rocksdb.key;
 
 import dev.lockstep.raft.model.Payload;
 import java.util.Arrays;
 
 /** Writes the parts of a composite key so that no part is a prefix of another of its kind. */
-final class KeyWriter {
+public final class KeyWriter {
     /** The first byte of an integer is this, plus or minus the number of bytes that follow. */
     static final int ZERO = 0x14;
 
@@ -83,7 +83,7 @@ final class KeyWriter {
         }
     }
 
-    Payload toPayload() {
+    public Payload toPayload() {
         return Payload.wrap(bytes, 0, size);
     }
 }
