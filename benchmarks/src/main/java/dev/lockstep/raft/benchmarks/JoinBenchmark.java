@@ -156,8 +156,10 @@ public final class JoinBenchmark {
 
     private synchronized void cleanUp() {
         hosts.forEach(host -> host.jvm().kill());
-        try { DiskUsage.delete(directory); } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
+        try {
+            DiskUsage.delete(directory);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }

@@ -112,7 +112,6 @@ final class StoreCluster implements Closeable {
         Objects.requireNonNull(hosts.remove(node)).jvm().kill();
     }
 
-
     @Override
     public synchronized void close() {
         hosts.values().forEach(host -> host.jvm().kill());

@@ -72,7 +72,6 @@ final class QueueLock implements FencedLock {
                 new QueueLock(write, read, permits, holds));
     }
 
-
     @Override
     public void lock() {
         if (!reenter()) {

@@ -95,7 +95,8 @@ public final class ManagedGroups {
         GroupHandle handle = host.runtime.groups().group(GroupId.of(group));
         return handle != null
                 && (handle.view().hasFailedComparison()
-                        || handle.view().participation().origin() == Participation.OriginState.LOST);
+                        || handle.view().participation().origin()
+                                == Participation.OriginState.LOST);
     }
 
     /**

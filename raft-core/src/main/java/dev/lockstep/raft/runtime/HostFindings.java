@@ -187,7 +187,8 @@ public final class HostFindings {
                             && !group.view().awaitsVoters();
             boolean isOutside =
                     MemberChecks.excludes(group.view(), self) || scope.isUninvolved(group);
-            if (group.view().participation().origin() == OriginState.LOST || !(isOutside || isMoving)) {
+            if (group.view().participation().origin() == OriginState.LOST
+                    || !(isOutside || isMoving)) {
                 required.put(name, group.view());
             }
             handles.put(name, group);

@@ -44,7 +44,8 @@ final class ReadinessScope {
         this.witnesses = witnesses;
         this.groups = groups;
         startedAsMember =
-                groups.stream().anyMatch(g -> g.view().participation().origin() == OriginState.STORED);
+                groups.stream()
+                        .anyMatch(g -> g.view().participation().origin() == OriginState.STORED);
         serves =
                 groups.stream()
                         .anyMatch(g -> g.view().participation().isMember() && isReady.test(g));

@@ -52,7 +52,6 @@ public final class ClusterSurvey {
         return surveys.get().thenApply(Survey::info);
     }
 
-
     /** Finds the nodes that have a group open: the leader first and witnesses last. */
     public CompletableFuture<List<String>> locate(String group, boolean leaderOnly) {
         return surveys.get()

@@ -61,7 +61,8 @@ public final class Participation {
     /** Returns whether the replica is new, or is taken for new while the leader is being asked. */
     public boolean isNew(long nowNanos) {
         OriginState known = origin;
-        return known == OriginState.NEW || (known == OriginState.UNKNOWN && nowNanos < presumedNewUntilNanos);
+        return known == OriginState.NEW
+                || (known == OriginState.UNKNOWN && nowNanos < presumedNewUntilNanos);
     }
 
     public void addedToServingHost() {

@@ -58,7 +58,6 @@ final class DiskRecords {
         return replica == null ? null : records.get(replica);
     }
 
-
     /** Counts the replicas that satisfy the predicate. */
     int count(Predicate<ReplicaRecord> what) {
         return (int) records.values().stream().filter(what).count();

@@ -126,7 +126,6 @@ public final class ResultIndexChecker {
         }
     }
 
-
     private long leastIndex(Seen read) {
         if (isLinearizable(read.level())) {
             return read.reachedBefore();

@@ -33,7 +33,9 @@ final class ScratchSpace implements AutoCloseable {
     @Override
     public void close() {
         for (Path root = directories.poll(); root != null; root = directories.poll()) {
-            try { DiskUsage.delete(root); } catch (IOException | UncheckedIOException e) {
+            try {
+                DiskUsage.delete(root);
+            } catch (IOException | UncheckedIOException e) {
                 System.err.println("could not delete " + root + "; delete it to free space: " + e);
             }
         }
