@@ -43,6 +43,29 @@
     <build>
         <plugins>
             <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-jar-plugin</artifactId>
+                <executions>
+                    <execution>
+                        <!-- maven.test.skip builds no test jar, so modules depend on it in a profile. -->
+                        <id>test-fixtures</id>
+                        <goals>
+                            <goal>test-jar</goal>
+                        </goals>
+                        <configuration>
+                            <!-- Scripts take every jar in target. -->
+                            <outputDirectory>${project.build.directory}/fixtures</outputDirectory>
+                            <includes>
+                                <include>**/EmptyBackup.class</include>
+                                <include>**/Fsyncs.class</include>
+                                <include>**/LoggedLines*.class</include>
+                                <include>**/MemoryNetwork*.class</include>
+                            </includes>
+                        </configuration>
+                    </execution>
+                </executions>
+            </plugin>
+            <plugin>
                 <!-- Runs the Lincheck tests. Their threads spin, so several JVMs would slow each other down. -->
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-failsafe-plugin</artifactId>

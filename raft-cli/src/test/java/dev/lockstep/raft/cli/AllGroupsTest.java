@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonParser;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import dev.lockstep.raft.node.EmptyBackup;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

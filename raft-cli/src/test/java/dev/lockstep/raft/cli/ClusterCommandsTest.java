@@ -408,7 +408,7 @@ class ClusterCommandsTest {
         }
     }
 
-    static final class Stateless implements StateMachine {
+    static class Stateless implements StateMachine {
         @Override
         public Payload apply(Command command) {
             return Payload.EMPTY;

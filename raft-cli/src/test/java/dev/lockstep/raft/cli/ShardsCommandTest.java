@@ -10,10 +10,6 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.shards.Shards;
-import dev.lockstep.raft.spi.Command;
-import dev.lockstep.raft.spi.SnapshotSource;
-import dev.lockstep.raft.spi.StateMachine;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringWriter;
@@ -194,24 +190,12 @@ class ShardsCommandTest {
         run("members add n4 -g plain").fails(3, "n4 has a state that differs");
     }
 
-    private record Hashing(long hash) implements StateMachine {
-        @Override
-        public Payload apply(Command command) {
-            return Payload.EMPTY;
-        }
+    private static final class Hashing extends ClusterCommandsTest.Stateless {
+        private final long hash;
 
-        @Override
-        public Payload query(Payload query) {
-            return Payload.EMPTY;
+        Hashing(long hash) {
+            this.hash = hash;
         }
-
-        @Override
-        public SnapshotSource snapshot() {
-            return out -> {};
-        }
-
-        @Override
-        public void restore(DataInputStream in) {}
 
         @Override
         public OptionalLong stateHash() {

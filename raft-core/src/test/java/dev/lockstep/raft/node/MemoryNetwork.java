@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Delivers envelopes between hosts in one process, for tests of the runtime. Provides no loop. */
-final class MemoryNetwork {
+public final class MemoryNetwork {
     private final Map<NodeId, Transport.Receiver> hosts = new ConcurrentHashMap<>();
     private final Set<NodeId> cut = ConcurrentHashMap.newKeySet();
 
@@ -33,7 +33,17 @@ final class MemoryNetwork {
         cut.remove(node);
     }
 
-    Transport transport() {
+    /** Connects the running hosts of both networks. */
+    public void connectTo(MemoryNetwork other) {
+        Map<NodeId, Transport.Receiver> left = Map.copyOf(hosts);
+        Map<NodeId, Transport.Receiver> right = Map.copyOf(other.hosts);
+        hosts.putAll(right);
+        other.hosts.putAll(left);
+        left.values().forEach(receiver -> right.keySet().forEach(receiver::connected));
+        right.values().forEach(receiver -> left.keySet().forEach(receiver::connected));
+    }
+
+    public Transport transport() {
         return new Transport() {
             private @Nullable NodeId self;
 

@@ -26,25 +26,37 @@ public final class LoggedLines implements AutoCloseable {
     }
 
     public LoggedLines(String logging) {
+        this(logging, Level.INFO);
+    }
+
+    public LoggedLines(Class<?> logging, Level least) {
+        this(logging.getName(), least);
+    }
+
+    public LoggedLines(String logging, Level least) {
         log = (Logger) LoggerFactory.getLogger(logging);
         before = log.getLevel();
-        log.setLevel(Level.INFO);
+        log.setLevel(least);
         log.setAdditive(false);
         lines.start();
         log.addAppender(lines);
     }
 
     public List<String> warnings() {
-        synchronized (lines) {
-            return lines.list.stream()
-                    .filter(line -> line.getLevel().equals(Level.WARN))
-                    .map(ILoggingEvent::getFormattedMessage)
-                    .toList();
-        }
+        return all().stream()
+                .filter(line -> line.getLevel().equals(Level.WARN))
+                .map(ILoggingEvent::getFormattedMessage)
+                .toList();
+    }
+
+    public List<String> messages() {
+        return all().stream().map(ILoggingEvent::getFormattedMessage).toList();
     }
 
     public List<ILoggingEvent> all() {
-        return lines.list;
+        synchronized (lines) {
+            return List.copyOf(lines.list);
+        }
     }
 
     @Override

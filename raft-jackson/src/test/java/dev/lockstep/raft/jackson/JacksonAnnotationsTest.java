@@ -3,9 +3,7 @@ package dev.lockstep.raft.jackson;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
+import ch.qos.logback.classic.Level;
 import com.fasterxml.jackson.annotation.JacksonAnnotationsInside;
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonCreator;
@@ -16,11 +14,11 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.runtime.LoggedLines;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 class JacksonAnnotationsTest {
     @Retention(RetentionPolicy.RUNTIME)
@@ -75,18 +73,12 @@ class JacksonAnnotationsTest {
     static final class DataClass {}
 
     private static List<String> warningsOfTwoStarts(Class<?> type) {
-        Logger logger = (Logger) LoggerFactory.getLogger(JsonCodecs.class);
-        ListAppender<ILoggingEvent> events = new ListAppender<>();
-        events.start();
-        logger.addAppender(events);
-        try {
+        LoggedLines events = new LoggedLines(JsonCodecs.class, Level.WARN);
+        try (events) {
             JsonCodecs.of(type, type, type);
             JsonCodecs.of(type);
-        } finally {
-            logger.detachAppender(events);
         }
-        return events.list.stream()
-                .map(ILoggingEvent::getFormattedMessage)
+        return events.messages().stream()
                 .map(message -> message.replace(JacksonAnnotationsTest.class.getName() + "$", ""))
                 .toList();
     }

@@ -2,17 +2,15 @@ package dev.lockstep.raft.jackson;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
+import ch.qos.logback.classic.Level;
 import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.runtime.LoggedLines;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 class LostOrderWarningTest {
     record Hashed(Set<String> users, Map<String, Long> prices) {
@@ -30,18 +28,13 @@ class LostOrderWarningTest {
     }
 
     private static <T> List<String> warningsOfTwoDecodes(Class<T> type, T value) {
-        Logger logger = (Logger) LoggerFactory.getLogger(JsonCodecs.class);
-        ListAppender<ILoggingEvent> events = new ListAppender<>();
-        events.start();
-        logger.addAppender(events);
-        try {
+        LoggedLines events = new LoggedLines(JsonCodecs.class, Level.WARN);
+        try (events) {
             Codec<T> codec = JsonCodecs.of(type);
             assertThat(codec.decode(codec.encode(value))).isEqualTo(value);
             assertThat(codec.decode(codec.encode(value))).isEqualTo(value);
-        } finally {
-            logger.detachAppender(events);
         }
-        return events.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+        return events.messages();
     }
 
     @Test

@@ -3,9 +3,8 @@ package dev.lockstep.raft.jackson;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
+import ch.qos.logback.classic.Level;
+import dev.lockstep.raft.runtime.LoggedLines;
 import java.time.DayOfWeek;
 import java.util.AbstractSet;
 import java.util.Collection;
@@ -22,7 +21,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArraySet;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 class RestoredOrderTest {
     record Names(Set<String> names) {}
@@ -154,19 +152,13 @@ class RestoredOrderTest {
 
     @Test
     void constructorThatChangesAStoredValueIsReportedOnce() {
-        Logger logger = (Logger) LoggerFactory.getLogger(JsonCodecs.class);
-        ListAppender<ILoggingEvent> events = new ListAppender<>();
-        events.start();
-        logger.addAppender(events);
-        try {
+        LoggedLines events = new LoggedLines(JsonCodecs.class, Level.WARN);
+        try (events) {
             Replica<Price> replica = new Replica<>(new Price(1));
             replica.load("{\"cents\":100}");
             replica.load("{\"cents\":100}");
-        } finally {
-            logger.detachAppender(events);
         }
-        assertThat(events.list)
-                .map(ILoggingEvent::getFormattedMessage)
+        assertThat(events.messages())
                 .filteredOn(message -> message.contains("Price"))
                 .singleElement()
                 .asString()

@@ -3,10 +3,9 @@ package dev.lockstep.raft.jackson;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
+import ch.qos.logback.classic.Level;
 import dev.lockstep.raft.node.Codecs;
+import dev.lockstep.raft.runtime.LoggedLines;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.testkit.RaftSimulation;
@@ -25,7 +24,6 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 class StateWarningsTest {
     record State(Map<String, Set<String>> free) {}
@@ -40,22 +38,17 @@ class StateWarningsTest {
 
     @Test
     void hashTablesAtOnePlaceAreLoggedOnce() throws IOException {
-        Logger logger = (Logger) LoggerFactory.getLogger(JsonStateMachine.class);
-        ListAppender<ILoggingEvent> events = new ListAppender<>();
-        events.start();
-        logger.addAppender(events);
-        try {
+        LoggedLines events = new LoggedLines(JsonStateMachine.class, Level.WARN);
+        try (events) {
             StateHolder<State> machine = StateHolder.of(new State(new TreeMap<>()));
             for (int i = 0; i < 100_000; i++) {
                 machine.state().free().put(i == 0 ? "show" : "show" + i, new HashSet<>());
             }
             machine.hash();
-            assertThat(events.list).hasSize(1);
+            assertThat(events.all()).hasSize(1);
             machine.json();
-        } finally {
-            logger.detachAppender(events);
         }
-        assertThat(events.list.stream().map(ILoggingEvent::getFormattedMessage))
+        assertThat(events.messages())
                 .singleElement()
                 .asString()
                 .startsWith("State.free[\"show\"] is a hash table (java.util.HashSet)");

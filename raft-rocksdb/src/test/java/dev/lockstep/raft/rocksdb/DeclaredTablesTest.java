@@ -3,11 +3,9 @@ package dev.lockstep.raft.rocksdb;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.runtime.LoggedLines;
 import dev.lockstep.raft.spi.ComparableState.Difference;
 import dev.lockstep.raft.spi.FormatChange;
 import java.io.IOException;
@@ -17,7 +15,6 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.RocksDB;
-import org.slf4j.LoggerFactory;
 
 class DeclaredTablesTest {
     static final Table<Long, Long> CONSTANT = Table.of("constant", Table.LONG, Table.LONG);
@@ -123,19 +120,11 @@ class DeclaredTablesTest {
     }
 
     private static List<String> warningsOf(Runnable action) {
-        Logger logger = (Logger) LoggerFactory.getLogger(RocksStateMachine.class);
-        Level level = logger.getLevel();
-        ListAppender<ILoggingEvent> logged = new ListAppender<>();
-        logged.start();
-        logger.addAppender(logged);
-        logger.setLevel(Level.WARN);
-        try {
+        LoggedLines logged = new LoggedLines(RocksStateMachine.class, Level.WARN);
+        try (logged) {
             action.run();
-        } finally {
-            logger.detachAppender(logged);
-            logger.setLevel(level);
         }
-        return logged.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+        return logged.messages();
     }
 
     private ScriptedMachine declaring(String directory, Table<?, ?>... tables) {

@@ -3,6 +3,7 @@ package dev.lockstep.raft.rocksdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.lockstep.raft.Fsyncs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,9 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
+import dev.lockstep.raft.runtime.LoggedLines;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -19,14 +17,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.slf4j.LoggerFactory;
 
 @Timeout(30)
 class HttpServerTest {
@@ -255,22 +251,13 @@ class HttpServerTest {
 
     @Test
     void changeIsLoggedWithItsOutcomeButWithoutTheToken() throws IOException {
-        ListAppender<ILoggingEvent> lines = new ListAppender<>();
-        lines.list = new CopyOnWriteArrayList<>();
-        lines.start();
-        Logger audit = (Logger) LoggerFactory.getLogger("dev.lockstep.raft.admin.audit");
-        audit.setLevel(Level.INFO);
-        audit.addAppender(lines);
-        try {
+        LoggedLines lines = new LoggedLines("dev.lockstep.raft.admin.audit", Level.INFO);
+        try (lines) {
             start();
             result.complete(Response.json(200, Map.of()));
             assertThat(call("POST /change", JSON + TOKEN)).contains("200 OK");
-        } finally {
-            audit.detachAppender(lines);
-            audit.setLevel(null);
         }
-        assertThat(lines.list)
-                .extracting(ILoggingEvent::getFormattedMessage)
+        assertThat(lines.messages())
                 .allMatch(line -> line.contains("POST /change from") && !line.contains("secret"))
                 .satisfiesExactly(
                         first -> assertThat(first).endsWith("started"),

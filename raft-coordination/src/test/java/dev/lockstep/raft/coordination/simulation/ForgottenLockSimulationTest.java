@@ -5,24 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.FencedLock;
 import dev.lockstep.raft.coordination.LockLostException;
 import dev.lockstep.raft.coordination.Permit;
 import dev.lockstep.raft.coordination.inspect.LockKind;
+import dev.lockstep.raft.runtime.LoggedLines;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.slf4j.LoggerFactory;
 
 /** Checks the ways in which one lock ends without its holder's call, while the lease goes on. */
 class ForgottenLockSimulationTest {
@@ -32,27 +29,15 @@ class ForgottenLockSimulationTest {
     private final SimulatedClient holder = simulation.client();
     private final SimulatedClient other = simulation.client();
 
-    private final Logger logger =
-            (Logger) LoggerFactory.getLogger("dev.lockstep.raft.coordination.ThreadHolds");
-    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
-
-    @BeforeEach
-    void recordLog() {
-        log.start();
-        logger.setLevel(Level.WARN);
-        logger.addAppender(log);
-    }
+    @AutoClose private final LoggedLines log = new LoggedLines("dev.lockstep.raft.coordination.ThreadHolds", Level.WARN);
 
     private void assertWarned(String lock, String advice) {
-        assertThat(log.list)
-                .extracting(ILoggingEvent::getFormattedMessage)
+        assertThat(log.messages())
                 .anySatisfy(text -> assertThat(text).contains("unlocking " + lock, advice));
     }
 
     @AfterEach
     void close() {
-        logger.detachAppender(log);
-        logger.setLevel(null);
         simulation.close();
     }
 

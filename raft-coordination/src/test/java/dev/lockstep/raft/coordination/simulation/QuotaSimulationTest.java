@@ -4,9 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedMap;
 import dev.lockstep.raft.coordination.client.Connection;
@@ -24,6 +21,7 @@ import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.runtime.LoggedLines;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.testkit.disk.SimulatedDisk;
 import dev.lockstep.raft.testkit.net.MessageCodec;
@@ -44,7 +42,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 class QuotaSimulationTest {
     private static final List<NodeId> NODES =
@@ -223,27 +220,19 @@ class QuotaSimulationTest {
 
     @Test
     void warningNamesTheMemberThatRestartsWithASmallerBudget() throws IOException {
-        Logger logger = (Logger) LoggerFactory.getLogger(QuotaKeeper.class);
-        ListAppender<ILoggingEvent> logged = new ListAppender<>();
-        logged.start();
-        logger.addAppender(logged);
-        logger.setLevel(Level.WARN);
-        try {
+        LoggedLines logged = new LoggedLines(QuotaKeeper.class, Level.WARN);
+        try (logged) {
             for (NodeId node : NODES) {
                 open(node, 4 * MIB);
             }
             pass(5000);
             fillAndCheck();
-            assertThat(logged.list).as("warnings with equal budgets").isEmpty();
+            assertThat(logged.all()).as("warnings with equal budgets").isEmpty();
             kill(N3);
             open(N3, 2 * MIB);
             pass(10_000);
-        } finally {
-            logger.setLevel(null);
-            logger.detachAppender(logged);
         }
-        assertThat(logged.list)
-                .extracting(ILoggingEvent::getFormattedMessage)
+        assertThat(logged.messages())
                 .singleElement()
                 .asString()
                 .contains("Member n3 ", "(2097152 bytes)", "to 524288 bytes");

@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.Fsyncs;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.HardState;

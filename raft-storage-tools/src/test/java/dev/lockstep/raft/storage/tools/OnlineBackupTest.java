@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.node.Backup;
+import dev.lockstep.raft.node.MemoryNetwork;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.runtime.backup.BackupFile;

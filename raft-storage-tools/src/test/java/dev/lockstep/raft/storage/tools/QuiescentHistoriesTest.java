@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.node.MemoryNetwork;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.RaftListener;

@@ -13,6 +13,7 @@ import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.node.Backup;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
+import dev.lockstep.raft.node.MemoryNetwork;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.node.RaftSession;

@@ -6,14 +6,12 @@ import static dev.lockstep.raft.testkit.busy.BusyCluster.MILLI;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.runtime.LoggedLines;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.testkit.busy.BusyCluster.Client;
 import dev.lockstep.raft.testkit.busy.BusyCluster.Host;
@@ -24,12 +22,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.slf4j.LoggerFactory;
 
 /**
  * Safety and liveness on crowded core loops, which let followers apply less often. All times are
@@ -50,24 +47,13 @@ class BusyGroupsTest {
     /** Allows for the round trips of a request at a follower, but not for a heartbeat interval. */
     private static final long PROMPT_NANOS = 10 * LATENCY_NANOS;
 
-    private final Logger logger = (Logger) LoggerFactory.getLogger("dev.lockstep.raft");
-    private final Level level = logger.getLevel();
-    private final ListAppender<ILoggingEvent> errors = new ListAppender<>();
+    @AutoClose private final LoggedLines errors = new LoggedLines("dev.lockstep.raft", Level.ERROR);
     private BusyCluster cluster;
     private int quiescent;
 
-    @BeforeEach
-    void captureErrors() {
-        errors.start();
-        logger.setLevel(Level.ERROR);
-        logger.addAppender(errors);
-    }
-
     @AfterEach
     void verifyRun() {
-        logger.detachAppender(errors);
-        logger.setLevel(level);
-        assertThat(errors.list).as("errors that a loop caught").isEmpty();
+        assertThat(errors.all()).as("errors that a loop caught").isEmpty();
 
         for (Host host : cluster.hosts) {
             if (host.coreLoops == 1) {

@@ -2,12 +2,11 @@ package dev.lockstep.raft.testkit.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
+import ch.qos.logback.classic.Level;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.runtime.LoggedLines;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.testkit.cluster.ClusterInternals;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
@@ -27,9 +26,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs load while hosts are killed, restarted and isolated, with Netty's leak detection on every
@@ -57,9 +56,7 @@ class SoakTest {
                     .cacheBytes(256 << 10)
                     .build();
 
-    private final ListAppender<ILoggingEvent> leaks = new ListAppender<>();
-    private final Logger detector =
-            (Logger) LoggerFactory.getLogger(ResourceLeakDetector.class.getName());
+    @AutoClose private final LoggedLines leaks = new LoggedLines(ResourceLeakDetector.class.getName(), Level.WARN);
     private final ResourceLeakDetector.Level usual = ResourceLeakDetector.getLevel();
     private final AtomicBoolean over = new AtomicBoolean();
     private final LongAdder done = new LongAdder();
@@ -82,13 +79,10 @@ class SoakTest {
     @BeforeEach
     void follow() {
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.PARANOID);
-        leaks.start();
-        detector.addAppender(leaks);
     }
 
     @AfterEach
     void followNoMore() {
-        detector.detachAppender(leaks);
         ResourceLeakDetector.setLevel(usual);
     }
 
@@ -132,7 +126,7 @@ class SoakTest {
         cluster.heal();
         sum.assertSameState(Sum::sum);
 
-        assertThat(leaks.list).extracting(ILoggingEvent::getFormattedMessage).isEmpty();
+        assertThat(leaks.messages()).isEmpty();
         Memory first = least(looks.subList(0, LOOKS / 2));
         Memory last = least(looks.subList(LOOKS / 2, LOOKS));
         assertThat(last.heapBytes()).isLessThan(first.heapBytes() + SLACK_BYTES);

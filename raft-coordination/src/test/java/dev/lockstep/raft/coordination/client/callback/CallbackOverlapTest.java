@@ -3,19 +3,17 @@ package dev.lockstep.raft.coordination.client.callback;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
+import ch.qos.logback.classic.Level;
+import dev.lockstep.raft.runtime.LoggedLines;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.slf4j.LoggerFactory;
 
 /** Checks when a second callback starts before the first has returned, and on which thread. */
 @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -25,20 +23,12 @@ class CallbackOverlapTest {
     /** Two ticks more than it takes to count as slow. */
     private static final long SLOW_NANOS = 6 * Callbacks.TICK_NANOS;
 
-    private final Logger logger = (Logger) LoggerFactory.getLogger(Callbacks.class);
-    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+    @AutoClose private final LoggedLines log = new LoggedLines(Callbacks.class, Level.WARN);
     private final CompletableFuture<Void> released = new CompletableFuture<>();
     private Callbacks callbacks = create(OverlapPolicy.byDefault(), NEVER_NANOS);
 
-    @BeforeEach
-    void recordLog() {
-        log.start();
-        logger.addAppender(log);
-    }
-
     @AfterEach
     void release() {
-        logger.detachAppender(log);
         released.complete(null);
         callbacks.close();
     }
@@ -114,12 +104,10 @@ class CallbackOverlapTest {
     }
 
     private List<String> overlapWarnings() {
-        synchronized (log) {
-            return log.list.stream()
-                    .map(ILoggingEvent::getFormattedMessage)
+        
+            return log.messages().stream()
                     .filter(message -> message.contains("callbackOverlap"))
                     .toList();
-        }
     }
 
     private void assertSerial(CallbackSource source, Runnable slow) {

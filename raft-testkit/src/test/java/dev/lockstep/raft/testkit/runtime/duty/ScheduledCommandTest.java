@@ -4,15 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.runtime.LoggedLines;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ScheduledCommand;
@@ -36,12 +34,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.slf4j.LoggerFactory;
 
 @Tag("slow")
 @Tag("simulation")
@@ -52,24 +49,11 @@ class ScheduledCommandTest {
     private SimulatedWorld world;
     private final RaftCluster cluster =
             SimulatedWorld.cluster(3, Long.getLong("seed", 1), created -> world = created);
-    private final Logger logger =
-            (Logger) LoggerFactory.getLogger("dev.lockstep.raft.runtime.duty.CommandScheduler");
-    private final ListAppender<ILoggingEvent> logged = new ListAppender<>();
+    @AutoClose private final LoggedLines logged = new LoggedLines("dev.lockstep.raft.runtime.duty.CommandScheduler", Level.WARN);
     private ReplicatedGroup<Alarms> group;
-
-    @BeforeEach
-    void captureWarnings() {
-        logged.start();
-        logger.setLevel(Level.WARN);
-        logger.setAdditive(false);
-        logger.addAppender(logged);
-    }
 
     @AfterEach
     void close() {
-        logger.detachAppender(logged);
-        logger.setAdditive(true);
-        logger.setLevel(null);
         try (cluster) {
             assertThat(ClusterInternals.deferredFailures(cluster)).isEmpty();
         }
@@ -328,7 +312,7 @@ class ScheduledCommandTest {
         refuses.set(false);
         pass(1_000);
         assertRang(1, due, 11_000);
-        assertThat(logged.list).singleElement().asString().contains("refused", "not yet");
+        assertThat(logged.all()).singleElement().asString().contains("refused", "not yet");
     }
 
     @Test
@@ -345,7 +329,7 @@ class ScheduledCommandTest {
         assertThat(rings).isBetween(100L, 120L);
         pass(60_000);
         assertThat(state().rings - rings).isBetween(5L, 7L);
-        assertThat(logged.list).singleElement().asString().contains("is still due");
+        assertThat(logged.all()).singleElement().asString().contains("is still due");
 
         group.onLeader().propose(Payload.of("clear")).join();
         long due = set(0);
@@ -377,7 +361,7 @@ class ScheduledCommandTest {
         fails.set(false);
         pass(11_000);
         assertRang(1, due, 42_000);
-        assertThat(logged.list).singleElement().asString().contains("threw");
+        assertThat(logged.all()).singleElement().asString().contains("threw");
     }
 
     @Test
@@ -389,7 +373,7 @@ class ScheduledCommandTest {
             pass(100);
         }
         assertRang(100_000 / Alarms.ALARMS_PER_COMMAND, due, 10_000);
-        assertThat(logged.list).isEmpty();
+        assertThat(logged.all()).isEmpty();
     }
 
     @Test

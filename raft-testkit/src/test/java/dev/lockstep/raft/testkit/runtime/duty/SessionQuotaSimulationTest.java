@@ -3,9 +3,6 @@ package dev.lockstep.raft.testkit.runtime.duty;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
@@ -19,6 +16,7 @@ import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.runtime.LoggedLines;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
@@ -41,7 +39,6 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 class SessionQuotaSimulationTest {
     private static final List<NodeId> NODES =
@@ -251,13 +248,8 @@ class SessionQuotaSimulationTest {
 
     @Test
     void warningNamesTheMemberThatLowersTheQuota() throws IOException {
-        Logger logger =
-                (Logger) LoggerFactory.getLogger("dev.lockstep.raft.runtime.duty.SessionQuota");
-        ListAppender<ILoggingEvent> logged = new ListAppender<>();
-        logged.start();
-        logger.addAppender(logged);
-        logger.setLevel(Level.WARN);
-        try {
+        LoggedLines logged = new LoggedLines("dev.lockstep.raft.runtime.duty.SessionQuota", Level.WARN);
+        try (logged) {
             RaftGroup group = openAll(1);
             SessionId session = await(group.openSession()).id();
             Throwable failure = null;
@@ -265,12 +257,8 @@ class SessionQuotaSimulationTest {
                 failure = hoard(group, session, sequence, 64 << 10);
             }
             assertThat(failure).hasMessageContaining("'lockstep status' shows");
-        } finally {
-            logger.setLevel(null);
-            logger.detachAppender(logged);
         }
-        assertThat(logged.list)
-                .extracting(ILoggingEvent::getFormattedMessage)
+        assertThat(logged.messages())
                 .singleElement()
                 .asString()
                 .contains("Member n3 ", "(4194304 bytes)", "group g0 to 917504 bytes");

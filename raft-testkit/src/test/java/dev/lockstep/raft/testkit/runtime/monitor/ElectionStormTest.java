@@ -3,14 +3,12 @@ package dev.lockstep.raft.testkit.runtime.monitor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.runtime.LoggedLines;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
@@ -31,13 +29,11 @@ import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.slf4j.LoggerFactory;
 
 /** Many groups on hosts whose core loops get too little CPU, in simulated time. */
 @Tag("slow")
@@ -49,25 +45,8 @@ class ElectionStormTest {
     private VirtualTime time;
     private SimulatedNetwork network;
     private final List<Host> hosts = new ArrayList<>();
-    private final Logger logger =
-            (Logger) LoggerFactory.getLogger("dev.lockstep.raft.runtime.monitor");
-    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+    @AutoClose private final LoggedLines log = new LoggedLines("dev.lockstep.raft.runtime.monitor", Level.WARN);
     private int elections;
-
-    @BeforeEach
-    void captureWarnings() {
-        log.start();
-        logger.setLevel(Level.WARN);
-        logger.setAdditive(false);
-        logger.addAppender(log);
-    }
-
-    @AfterEach
-    void restoreLogging() {
-        logger.detachAppender(log);
-        logger.setAdditive(true);
-        logger.setLevel(null);
-    }
 
     /**
      * A host whose core loops share one CPU, and spend virtual time on each reading of the clock
@@ -268,7 +247,7 @@ class ElectionStormTest {
     }
 
     private List<String> warnings() {
-        return log.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+        return log.messages();
     }
 
     @ParameterizedTest

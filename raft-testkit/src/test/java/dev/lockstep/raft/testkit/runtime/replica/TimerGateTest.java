@@ -4,15 +4,13 @@ import static dev.lockstep.raft.testkit.runtime.SimulatedHosts.NODES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.TypedStateMachine;
+import dev.lockstep.raft.runtime.LoggedLines;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.ScheduledCommand;
@@ -24,21 +22,18 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.UnaryOperator;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.slf4j.LoggerFactory;
 
 /** Timers whose command {@code validateProposed} refuses, as a version gate or for clients. */
 class TimerGateTest {
     private static final Codec<String> TEXT = Codec.of(Payload::of, Payload::asString);
 
     private final SimulatedHosts hosts = new SimulatedHosts();
-    private final Logger logger = (Logger) LoggerFactory.getLogger("dev.lockstep.raft.runtime");
-    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+    @AutoClose private final LoggedLines log = new LoggedLines("dev.lockstep.raft.runtime", Level.WARN);
 
     private Rule rule;
     private boolean isFlagOn;
@@ -122,22 +117,8 @@ class TimerGateTest {
         }
     }
 
-    @BeforeEach
-    void captureLog() {
-        log.start();
-        logger.setLevel(Level.WARN);
-        logger.addAppender(log);
-    }
-
-    @AfterEach
-    void releaseLog() {
-        logger.detachAppender(log);
-        logger.setLevel(null);
-    }
-
     private List<String> logged(String part) {
-        return log.list.stream()
-                .map(ILoggingEvent::getFormattedMessage)
+        return log.messages().stream()
                 .filter(line -> line.contains(part))
                 .toList();
     }
