@@ -97,6 +97,11 @@
             <artifactId>raft-storage</artifactId>
             <scope>test</scope>
         </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-testkit</artifactId>
+            <scope>test</scope>
+        </dependency>
     </dependencies>
 
     <profiles>

@@ -17,15 +17,15 @@ import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.storage.tools.Replay;
 import dev.lockstep.raft.storage.tools.ReplayDifference.Kind;
 import dev.lockstep.raft.storage.tools.ReplayException;
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,11 +65,12 @@ class JsonReplayTest {
         }
     }
 
+    @AutoClose private final HeldPorts ports = new HeldPorts();
     @TempDir Path root;
 
     @Test
     void decodesCommandsAndFindsWhereTwoReplicasDiffer() throws IOException {
-        String[] peers = {peer("n1"), peer("n2")};
+        String[] peers = {ports.next("n1"), ports.next("n2")};
         try (RaftHost n1 = start("n1", peers);
                 RaftHost n2 = start("n2", peers)) {
             RaftGroup first = n1.open("seats", new Seats());
@@ -102,7 +103,7 @@ class JsonReplayTest {
     void faultNamesTheOneCommandOfABatchThatFailed() throws IOException {
         UnaryOperator<String> bug = buyer -> buyer.substring(0, 1);
         Fault fault;
-        try (RaftHost host = start("n1", peer("n1"))) {
+        try (RaftHost host = start("n1", ports.next("n1"))) {
             RaftGroup group = host.open("seats", new Seats(bug));
             sell(group, 0, "Ann").join();
             for (int seat = 1; seat < 100; seat++) {
@@ -130,13 +131,8 @@ class JsonReplayTest {
         return Replay.of(root.resolve(node), "seats");
     }
 
-    private static String peer(String node) throws IOException {
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return node + "=127.0.0.1:" + free.getLocalPort();
-        }
-    }
 
-    private RaftHost start(String node, String... peers) throws IOException {
+    private RaftHost start(String node, String... peers) throws IOException {ports.letHostsListen();
         return RaftHost.builder()
                 .cluster("test")
                 .node(node)

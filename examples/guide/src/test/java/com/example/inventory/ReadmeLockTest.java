@@ -2,16 +2,19 @@ package com.example.inventory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.net.ServerSocket;
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the README's first Java block as a program, changing only its port. */
 class ReadmeLockTest {
+@AutoClose private final HeldPorts ports = new HeldPorts();
+
     @Test
     @Tag("slow")
     void lockExampleRunsAndExits(@TempDir Path directory) throws Exception {
@@ -19,12 +22,9 @@ class ReadmeLockTest {
                 Files.readString(Path.of("../../README.md"))
                         .split("```java", 2)[1]
                         .split("```", 2)[0];
-        assertThat(source).contains(":7011");
-        try (ServerSocket free = new ServerSocket(0)) {
-            Files.writeString(
-                    directory.resolve("Restock.java"),
-                    source.replace(":7011", ":" + free.getLocalPort()));
-        }
+        assertThat(source).contains("n1=127.0.0.1:7011");
+        Files.writeString(directory.resolve("Restock.java"), source.replace("n1=127.0.0.1:7011", ports.next("n1")));
+ports.letHostsListen();
         Path output = directory.resolve("output");
         Process process =
                 new ProcessBuilder(

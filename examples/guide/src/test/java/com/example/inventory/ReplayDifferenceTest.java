@@ -16,17 +16,17 @@ import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.storage.tools.Replay;
 import dev.lockstep.raft.storage.tools.ReplayDifference.Kind;
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -111,12 +111,13 @@ class ReplayDifferenceTest {
         }
     }
 
+    @AutoClose private final HeldPorts ports = new HeldPorts();
     @TempDir Path root;
 
     @Test
     @Tag("slow")
     void haltedReplicaKeepsWhatAQueryChanged() throws IOException {
-        String[] peers = {peer("n1"), peer("n2"), peer("n3")};
+        String[] peers = {ports.next("n1"), ports.next("n2"), ports.next("n3")};
         try (RaftHost n1 = start("n1", peers);
                 RaftHost n2 = start("n2", peers);
                 RaftHost n3 = start("n3", peers)) {
@@ -145,7 +146,7 @@ class ReplayDifferenceTest {
 
     @Test
     void releasesWithDifferentStateTypesDifferOnlyInABug() throws IOException {
-        try (RaftHost host = start("n1", peer("n1"))) {
+        try (RaftHost host = start("n1", ports.next("n1"))) {
             RaftGroup group = host.open("stock", new OldStock());
             for (String item : new String[] {"apple", "pear", "plum"}) {
                 group.typed(CODECS).propose(new Add(item)).join();
@@ -181,13 +182,8 @@ class ReplayDifferenceTest {
         return Replay.of(root.resolve(node), "stock");
     }
 
-    private static String peer(String node) throws IOException {
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return node + "=127.0.0.1:" + free.getLocalPort();
-        }
-    }
 
-    private RaftHost start(String node, String... peers) throws IOException {
+    private RaftHost start(String node, String... peers) throws IOException {ports.letHostsListen();
         return RaftHost.builder()
                 .cluster("test")
                 .node(node)

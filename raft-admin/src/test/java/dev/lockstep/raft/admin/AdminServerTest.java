@@ -16,6 +16,7 @@ import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsOptions;
 import java.io.DataInputStream;
@@ -38,6 +39,7 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -48,18 +50,18 @@ import org.junit.jupiter.api.io.TempDir;
 class AdminServerTest {
     private static final ConditionFactory SOON = await().atMost(Duration.ofSeconds(30));
 
+    @AutoClose private final HeldPorts ports = new HeldPorts();
     @TempDir Path directory;
 
     private RaftHost.Builder host(AdminServer admin) throws IOException {
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return RaftHost.builder()
+        String peer = ports.next("n1");
+ports.letHostsListen();            return RaftHost.builder()
                     .cluster("test")
                     .node("n1")
-                    .peers("n1=127.0.0.1:" + free.getLocalPort())
+                    .peers(peer)
                     .storage(FileStorage.in(directory.resolve("data")).withSegmentBytes(4 << 20))
                     .transport(NettyTransport.plaintext())
                     .extension(admin);
-        }
     }
 
     @Test

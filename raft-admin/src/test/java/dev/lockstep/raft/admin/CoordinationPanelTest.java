@@ -9,13 +9,13 @@ import dev.lockstep.raft.coordination.DistributedMap;
 import dev.lockstep.raft.coordination.FencedLock;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,6 +28,7 @@ class CoordinationPanelTest {
     private static final String SHOWN = "<i>x</i>\"&amp;\\u202e";
     private static final String LONG = "W".repeat(200);
 
+    @AutoClose private final HeldPorts ports = new HeldPorts();
     @TempDir Path directory;
 
     @Test
@@ -90,14 +91,12 @@ class CoordinationPanelTest {
     }
 
     private RaftHost start(AdminServer admin) throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        String peer = ports.next("n1");
+ports.letHostsListen();
         return RaftHost.builder()
                 .cluster("test")
                 .node("n1")
-                .peers("n1=127.0.0.1:" + port)
+                .peers(peer)
                 .storage(FileStorage.in(directory.resolve("n1")).withSegmentBytes(1 << 20))
                 .transport(NettyTransport.plaintext())
                 .extension(admin)

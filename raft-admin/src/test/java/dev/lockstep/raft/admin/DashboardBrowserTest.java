@@ -14,12 +14,11 @@ import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.spi.Transport;
 import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -29,6 +28,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -43,6 +43,7 @@ class DashboardBrowserTest {
     private static final String ZEBRA = "zebra" + "w".repeat(59);
     private static final ConditionFactory SOON = await().atMost(Duration.ofSeconds(30));
 
+    @AutoClose private final HeldPorts ports = new HeldPorts();
     @TempDir Path directory;
     private final Map<String, Node> nodes = new TreeMap<>();
     private BrowserTab tab;
@@ -63,7 +64,7 @@ class DashboardBrowserTest {
                 "install Chromium or set CHROME_BIN");
         assertThat(browser).as("Chromium, which LOCKSTEP_REQUIRE_BROWSER requires").isPresent();
         tab = new BrowserTab(browser.orElseThrow(), directory);
-        String peers = freeAddresses();
+        String peers = String.join(",", ports.next("n1"), ports.next("n2"), ports.next("n3"));ports.letHostsListen();
         for (String name : List.of("n1", "n2", "n3")) {
             AtomicBoolean dead = new AtomicBoolean();
             AdminServer admin = AdminServer.builder().listen("127.0.0.1:0").build();
@@ -252,15 +253,6 @@ class DashboardBrowserTest {
                                         : method.invoke(real, arguments));
     }
 
-    private static String freeAddresses() throws IOException {
-        InetAddress loopback = InetAddress.getLoopbackAddress();
-        try (ServerSocket a = new ServerSocket(0, 1, loopback);
-                ServerSocket b = new ServerSocket(0, 1, loopback);
-                ServerSocket c = new ServerSocket(0, 1, loopback)) {
-            return "n1=127.0.0.1:%d,n2=127.0.0.1:%d,n3=127.0.0.1:%d"
-                    .formatted(a.getLocalPort(), b.getLocalPort(), c.getLocalPort());
-        }
-    }
 
     private static final class FailsOnCommand implements StateMachine {
         @Override

@@ -12,6 +12,7 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -25,6 +26,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -34,16 +36,18 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Timeout(60)
 class SingleNodeApiTest {
+    @AutoClose private final HeldPorts ports = new HeldPorts();
     private final AdminServer admin = AdminServer.builder().token("a-long-enough-token").build();
     private RaftHost host;
     @TempDir Path directory;
 
-    private void start(String otherPeers) throws IOException {
+    private void start(String otherPeers) throws IOException {String peer = ports.next("n1");
+ports.letHostsListen();
         host =
                 RaftHost.builder()
                         .cluster("test")
                         .node("n1")
-                        .peers("n1=127.0.0.1:" + freePort() + otherPeers)
+                        .peers(peer + otherPeers)
                         .storage(FileStorage.in(directory).withSegmentBytes(1 << 20))
                         .transport(NettyTransport.plaintext())
                         .extension(admin)
@@ -98,11 +102,6 @@ class SingleNodeApiTest {
         return (HttpURLConnection) URI.create(admin.url() + path).toURL().openConnection();
     }
 
-    private static int freePort() throws IOException {
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return free.getLocalPort();
-        }
-    }
 
     private static final class Stateless implements StateMachine {
         @Override

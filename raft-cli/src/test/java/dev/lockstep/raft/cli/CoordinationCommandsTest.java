@@ -28,13 +28,12 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,6 +49,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -67,6 +67,7 @@ class CoordinationCommandsTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final ConditionFactory SOON = await().atMost(LIMIT);
 
+    @AutoClose private final HeldPorts ports = new HeldPorts();
     private final Map<String, RaftHost> hosts = new TreeMap<>();
     private final Map<String, Coordination> members = new TreeMap<>();
     private final Map<String, String> environment =
@@ -426,15 +427,12 @@ class CoordinationCommandsTest {
     }
 
     private void start(String... nodes) throws IOException {
-        List<ServerSocket> sockets = new ArrayList<>();
         List<String> peers = new ArrayList<>();
         for (String node : nodes) {
-            ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-            sockets.add(free);
-            peers.add(node + "=127.0.0.1:" + free.getLocalPort());
+            peers.add(ports.next(node));
         }
-        for (int i = 0; i < nodes.length; i++) {
-            sockets.get(i).close();
+        ports.letHostsListen();
+for (int i = 0; i < nodes.length; i++) {
             RaftHost host =
                     RaftHost.builder()
                             .cluster("test")

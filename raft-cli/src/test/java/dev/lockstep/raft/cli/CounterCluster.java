@@ -9,11 +9,10 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +21,7 @@ import java.util.TreeMap;
 
 /** Real hosts on loopback ports, for groups that add up numbers. */
 final class CounterCluster implements AutoCloseable {
+    private final HeldPorts ports = new HeldPorts();
     private final String name;
     private final RaftOptions options;
     private final List<String> peers = new ArrayList<>();
@@ -30,15 +30,10 @@ final class CounterCluster implements AutoCloseable {
     CounterCluster(String name, RaftOptions options, List<String> nodes) throws IOException {
         this.name = name;
         this.options = options;
-        List<ServerSocket> reserved = new ArrayList<>();
         for (String node : nodes) {
-            ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-            reserved.add(free);
-            peers.add(node + "=127.0.0.1:" + free.getLocalPort());
+            peers.add(ports.next(node));
         }
-        for (ServerSocket socket : reserved) {
-            socket.close();
-        }
+        ports.letHostsListen();
     }
 
     /** Starts a host without groups. */
@@ -69,6 +64,7 @@ final class CounterCluster implements AutoCloseable {
         for (RaftHost host : hosts.values()) {
             host.close();
         }
+ports.close();
     }
 
     static final class Counter implements StateMachine {

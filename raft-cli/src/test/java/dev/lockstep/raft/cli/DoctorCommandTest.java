@@ -5,17 +5,17 @@ import static org.awaitility.Awaitility.await;
 
 import dev.lockstep.raft.admin.AdminServer;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsOptions;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,6 +28,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +41,7 @@ class DoctorCommandTest {
     /** These depend on the machine that runs the test. */
     private static final String MACHINE = "sync,clock,disk,descriptors";
 
+    @AutoClose private final HeldPorts ports = new HeldPorts();
     private final Map<String, RaftHost> hosts = new TreeMap<>();
     private final Set<String> quiescent = ConcurrentHashMap.newKeySet();
     private final AtomicInteger wakesAndWrites = new AtomicInteger();
@@ -58,10 +60,9 @@ class DoctorCommandTest {
         Path certificate = SelfSigned.write(directory, "localhost");
         List<String> peers = new ArrayList<>();
         for (String node : List.of("n1", "n2", "n3")) {
-            try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-                peers.add(node + "=127.0.0.1:" + free.getLocalPort());
-            }
-        }
+            peers.add(ports.next(node));
+}
+ports.letHostsListen();
         for (String node : List.of("n1", "n2", "n3")) {
             start(node, String.join(",", peers), certificate)
                     .open("odd", new ClusterCommandsTest.Stateless());
@@ -100,14 +101,15 @@ class DoctorCommandTest {
                             List.of(NodeId.of("n1"), NodeId.of("n2")),
                             new ClusterCommandsTest.Stateless());
         }
-        hosts.remove("n3").close(Duration.ofSeconds(5));
+        List<String> perHost = HostFinding.CHECKS.stream().filter(check -> !check.equals("nodes")).toList();
+hosts.remove("n3").close(Duration.ofSeconds(5));
         SOON.untilAsserted(
                 () ->
                         assertThat(run("doctor").fails(1, "").out())
                                 .contains(
                                         "1 group has 2 voters",
                                         "WARNING [nodes] n3",
-                                        "not checked [sync, clock, disk, descriptors, permissions, certificates, versions, options, voters, backup, faults, ready, quota, zones, timers, comparison] n3"));
+                                        "not checked " + perHost + " n3"));
         assertThat(run("doctor --json").fails(1, "").json().getAsJsonArray("findings").toString())
                 .contains("NOT_CHECKED", "WARNING");
     }

@@ -8,10 +8,9 @@ import dev.lockstep.raft.backup.ScheduledBackups;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -19,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 class FilePermissionsTest {
     private static final String TOKEN = "file-permissions-test-token";
 
+    @AutoClose private final HeldPorts ports = new HeldPorts();
     @TempDir Path directory;
     private Map<String, String> environment = Map.of();
 
@@ -91,16 +92,14 @@ class FilePermissionsTest {
         }
     }
 
-    private static RaftHost start(Path data, Path volume, ScheduledBackups backups)
+    private RaftHost start(Path data, Path volume, ScheduledBackups backups)
             throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        String peer = ports.next("n1");
+ports.letHostsListen();
         return RaftHost.builder()
                 .cluster("test")
                 .node("n1")
-                .peers("n1=127.0.0.1:" + port)
+                .peers(peer)
                 .storage(
                         FileStorage.in(data)
                                 .withSnapshotDirectory(volume)

@@ -3,14 +3,15 @@ package dev.lockstep.raft.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import java.io.InputStream;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs a copy of the jar, without any other class path. */
 @Tag("slow")
 class JarIT {
+    @AutoClose private final HeldPorts ports = new HeldPorts();
     @TempDir Path directory;
 
     @Test
@@ -32,29 +34,20 @@ class JarIT {
     @Test
     void witnessServesMetricsAndStopsOnASignal() throws Exception {
         Files.copy(Path.of("target/lockstep.jar"), directory.resolve("lockstep.jar"));
-        int adminPort;
-        try (ServerSocket peer = new ServerSocket(0);
-                ServerSocket admin = new ServerSocket(0);
-                ServerSocket n1 = new ServerSocket(0);
-                ServerSocket n2 = new ServerSocket(0)) {
-            adminPort = admin.getLocalPort();
+        String admin = ports.next("admin").substring("admin=".length());
             Files.writeString(
                     directory.resolve("w.properties"),
                     """
                     cluster=shop
                     node=w
-                    peers=n1=127.0.0.1:%d, n2=127.0.0.1:%d, w=127.0.0.1:%d
+                    peers=%s, %s, %s
                     witnesses=w
                     storage.directory=data
                     storage.segment-bytes=1MiB
-                    admin.listen=127.0.0.1:%d
+                    admin.listen=%s
                     """
                             .formatted(
-                                    n1.getLocalPort(),
-                                    n2.getLocalPort(),
-                                    peer.getLocalPort(),
-                                    adminPort));
-        }
+                                    ports.next("n1"), ports.next("n2"), ports.next("w"), admin));ports.letHostsListen();
         Path log = directory.resolve("err");
         Process witness = start("witness", "--config", "w.properties");
         try {
@@ -66,7 +59,7 @@ class JarIT {
                                                     .contains("is running as a witness"));
             assertThat(log).content().contains("is running as a witness");
             try (InputStream metrics =
-                    URI.create("http://127.0.0.1:" + adminPort + "/metrics").toURL().openStream()) {
+                    URI.create("http://" + admin + "/metrics").toURL().openStream()) {
                 assertThat(metrics).asString(StandardCharsets.UTF_8).contains("lockstep_");
             }
             witness.destroy();

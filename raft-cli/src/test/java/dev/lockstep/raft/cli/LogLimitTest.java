@@ -11,14 +11,14 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Checks what an operator sees of a group that has used its share of a real host's log. */
 @Tag("slow")
 class LogLimitTest {
+    @AutoClose private final HeldPorts ports = new HeldPorts();
     @TempDir Path directory;
 
     private static final class CannotSnapshot implements StateMachine {
@@ -50,15 +51,13 @@ class LogLimitTest {
 
     @Test
     void statusAndDoctorNameTheGroupAndTheRemedyWhileTheHostStaysReady() throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        String peer = ports.next("n1");
+ports.letHostsListen();
         try (RaftHost host =
                 RaftHost.builder()
                         .cluster("test")
                         .node("n1")
-                        .peers("n1=127.0.0.1:" + port)
+                        .peers(peer)
                         .storage(
                                 FileStorage.in(directory)
                                         .withSegmentBytes(64 << 10)

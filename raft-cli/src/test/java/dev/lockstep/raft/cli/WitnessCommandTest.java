@@ -16,13 +16,11 @@ import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +30,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 class WitnessCommandTest {
     private static final String TOKEN = "0123456789abcdef0123456789abcdef";
 
+    @AutoClose private final HeldPorts ports = new HeldPorts();
     private final ExecutorService witnesses = Executors.newCachedThreadPool();
     private final Map<String, String> addresses = new HashMap<>();
 
@@ -47,15 +47,10 @@ class WitnessCommandTest {
 
     @BeforeEach
     void findPorts() throws IOException {
-        List<ServerSocket> reserved = new ArrayList<>();
         for (String node : List.of("n1", "n2", "w", "w2")) {
-            ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-            reserved.add(free);
-            addresses.put(node, node + "=127.0.0.1:" + free.getLocalPort());
+            addresses.put(node, ports.next(node));
         }
-        for (ServerSocket socket : reserved) {
-            socket.close();
-        }
+        ports.letHostsListen();
     }
 
     @AfterEach

@@ -23,7 +23,8 @@ import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,6 +39,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import org.junit.jupiter.api.condition.OS;
 
 /** Real hosts on loopback, each with a client server and a group named "g". */
 final class TestCluster implements AutoCloseable {
@@ -53,6 +55,7 @@ final class TestCluster implements AutoCloseable {
     final Set<String> partitioned = ConcurrentHashMap.newKeySet();
     Function<String, Transport> transports =
             node -> new Partitionable(node, NettyTransport.plaintext(), partitioned);
+    private final List<Socket> heldPorts = new ArrayList<>();
     private final List<RaftClient> clients = new ArrayList<>();
     private final Path directory;
 
@@ -141,9 +144,15 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
+    /** Works like the testkit's {@code HeldPorts}, whose build this module does not wait for. */
     void reserve(String node) throws IOException {
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            peers.put(node, node + "=127.0.0.1:" + free.getLocalPort());
+        Socket holder = new Socket();
+        heldPorts.add(holder);
+        holder.setReuseAddress(true);
+        holder.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        peers.put(node, node + "=127.0.0.1:" + holder.getLocalPort());
+        if (!OS.LINUX.isCurrentOs()) {
+            holder.close();
         }
     }
 
@@ -253,5 +262,6 @@ final class TestCluster implements AutoCloseable {
         for (RaftHost host : hosts.values()) {
             host.close();
         }
+for (Socket holder : heldPorts) { holder.close(); }
     }
 }

@@ -11,6 +11,7 @@ import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.Storage;
 import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.File;
 import java.io.IOException;
@@ -18,13 +19,10 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,6 +45,7 @@ final class ObservedCluster implements AutoCloseable {
     /** What a node's volume of 100 GiB reports as free, if not half. */
     final Map<String, Long> freeBytes = new ConcurrentHashMap<>();
 
+    private final HeldPorts ports = new HeldPorts();
     private final Map<String, String> addresses = new TreeMap<>();
     private final Path directory;
 
@@ -54,15 +53,10 @@ final class ObservedCluster implements AutoCloseable {
 
     ObservedCluster(Path directory) throws IOException {
         this.directory = directory;
-        List<ServerSocket> free = new ArrayList<>();
         for (String node : List.of("n1", "n2", "n3", "n4")) {
-            ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-            free.add(socket);
-            addresses.put(node, node + "=127.0.0.1:" + socket.getLocalPort());
+            addresses.put(node, ports.next(node));
         }
-        for (ServerSocket socket : free) {
-            socket.close();
-        }
+        ports.letHostsListen();
     }
 
     RaftHost start(String node, List<String> peers, Consumer<RaftHost.Builder> settings)
@@ -193,5 +187,6 @@ final class ObservedCluster implements AutoCloseable {
         for (String node : List.copyOf(hosts.keySet())) {
             stop(node);
         }
+ports.close();
     }
 }

@@ -22,6 +22,7 @@ import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.spi.StoreMetrics;
 import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -29,8 +30,6 @@ import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,6 +39,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -48,6 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Three hosts with files and sockets, each with a registry, and real work. */
 @Timeout(60)
 class MicrometerMetricsTest {
+    @AutoClose private final HeldPorts ports = new HeldPorts();
     private final List<MeterRegistry> registries = new ArrayList<>();
     private final List<MicrometerMetrics> metrics = new ArrayList<>();
     private final List<RaftHost> hosts = new ArrayList<>();
@@ -107,7 +108,7 @@ class MicrometerMetricsTest {
     }
 
     private void start(boolean tagsGroups) throws Exception {
-        String[] peers = freePeers();
+        String[] peers = {ports.next("n1"), ports.next("n2"), ports.next("n3")};ports.letHostsListen();
         for (int i = 1; i <= peers.length; i++) {
             MeterRegistry registry = new SimpleMeterRegistry();
             MicrometerMetrics.Builder builder = MicrometerMetrics.builder(registry, "n" + i);
@@ -138,19 +139,6 @@ class MicrometerMetricsTest {
         groups.get(0).awaitLeader().get(30, TimeUnit.SECONDS);
     }
 
-    private static String[] freePeers() throws IOException {
-        List<ServerSocket> held = new ArrayList<>();
-        String[] peers = new String[3];
-        for (int i = 0; i < peers.length; i++) {
-            ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-            held.add(socket);
-            peers[i] = "n" + (i + 1) + "=127.0.0.1:" + socket.getLocalPort();
-        }
-        for (ServerSocket socket : held) {
-            socket.close();
-        }
-        return peers;
-    }
 
     private int leader() throws Exception {
         String name = groups.get(0).awaitLeader().get(30, TimeUnit.SECONDS).value();
