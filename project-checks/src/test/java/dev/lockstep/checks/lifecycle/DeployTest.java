@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 
 /** Deploys a {@link Release} and rolls it back, in every {@link SetUp} and under load. */
-@Tag("slow")
 class DeployTest {
     /** Longer than the interval of comparisons. */
     private static final Duration A_WHILE = Duration.ofSeconds(2);
@@ -25,6 +24,7 @@ class DeployTest {
     private static final Duration PROBE_INTERVAL = Duration.ofMillis(500);
 
     @TestFactory
+    @Tag("slow")
     List<DynamicTest> harmlessReleaseIsNeitherStoppedNorReported() {
         return simulated(SetUp.THREE_HOSTS_JSON, DeployTest::harmlessDeploy);
     }

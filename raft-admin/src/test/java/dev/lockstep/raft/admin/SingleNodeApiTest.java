@@ -27,13 +27,11 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Sends requests to a real host. */
-@Tag("slow")
 @Timeout(60)
 class SingleNodeApiTest {
     @AutoClose private final HeldPorts ports = new HeldPorts();

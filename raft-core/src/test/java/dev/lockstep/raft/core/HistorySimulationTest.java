@@ -29,7 +29,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Hosts with different histories of one group, and restores on several voters. */
-@Tag("slow")
 @Tag("simulation")
 class HistorySimulationTest {
     private static final int SEEDS = 12;
@@ -158,6 +157,7 @@ class HistorySimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void atMostOneOfAnyTwoGroupsServes() {
         for (long seed = 0; seed < 60; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
@@ -380,6 +380,7 @@ class HistorySimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void restoredVotersFormOneGroupWithTheDataDespiteCrashes() {
         List<UUID> histories = new ArrayList<>();
         eachSeed(

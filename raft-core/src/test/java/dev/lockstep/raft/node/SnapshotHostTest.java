@@ -40,7 +40,6 @@ import org.junit.jupiter.api.Timeout;
 
 /** Snapshots on real threads: taken, restored and sent by the whole runtime. */
 @Timeout(120)
-@Tag("slow")
 class SnapshotHostTest {
     private static final RaftOptions OPTIONS =
             RaftOptions.defaults()
@@ -74,6 +73,7 @@ class SnapshotHostTest {
     }
 
     @Test
+    @Tag("slow")
     void replicaContinuesFromItsSnapshotAndTheTailOfItsLog() throws Exception {
         cluster.startAll(SumMachine::new);
         cluster.add("n1", 20);
@@ -128,6 +128,7 @@ class SnapshotHostTest {
     }
 
     @Test
+    @Tag("slow")
     void failureToCaptureASnapshotRaisesAnAlarmAndTheReplicaContinues() throws Exception {
         SumMachine stubborn =
                 new SumMachine() {
@@ -231,6 +232,7 @@ class SnapshotHostTest {
 
     /** A second snapshot arrives before the state has been restored from the first. */
     @Test
+    @Tag("slow")
     void snapshotIsNotDeletedBeforeTheStateIsRestoredFromIt() throws Exception {
         cluster.startAll(SumMachine::new);
         cluster.add("n1", 5);
@@ -273,6 +275,7 @@ class SnapshotHostTest {
      * group whose own snapshots use the hung loop.
      */
     @Test
+    @Tag("slow")
     void snapshotThatHangsBlocksNoOtherGroup() throws Exception {
         cluster.startAll(SumMachine::new);
         cluster.add("n1", 1);
@@ -316,6 +319,7 @@ class SnapshotHostTest {
     }
 
     @Test
+    @Tag("slow")
     void snapshotThatHangsDoesNotBlockADownload() throws Exception {
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch free = new CountDownLatch(1);
@@ -365,6 +369,7 @@ class SnapshotHostTest {
 
     /** Between its verification and the next restart, only a fetching peer reads a snapshot. */
     @Test
+    @Tag("slow")
     void leaderTakesANewSnapshotIfAllAreCorrupt() throws Exception {
         cluster.startAll(SumMachine::new);
         cluster.add("n1", 1);
@@ -408,6 +413,7 @@ class SnapshotHostTest {
 
     /** Both downloads use one thread, and verification may be throttled. */
     @Test
+    @Tag("slow")
     void verifyingALargeSnapshotDoesNotBlockAnotherGroupsFetch() throws Exception {
         cluster.startAll(SumMachine::new);
         Map<String, RaftGroup> others = new TreeMap<>();
@@ -469,6 +475,7 @@ class SnapshotHostTest {
     }
 
     @Test
+    @Tag("slow")
     void closedGroupKeepsNoPartialDownload() throws Exception {
         cluster.startAll(SumMachine::new);
         cluster.add("n1", 1);
@@ -510,6 +517,7 @@ class SnapshotHostTest {
      * then deposed, the entries that it needs are compacted, and it installs a snapshot.
      */
     @Test
+    @Tag("slow")
     void snapshotThatCoversPendingProposalsEndsThemAndSessionCommandsGetTheirResponse()
             throws Exception {
         Map<String, Held> machines = new TreeMap<>();

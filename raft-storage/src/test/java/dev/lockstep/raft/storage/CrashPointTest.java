@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Test;
  *
  * <p>The workload has batches, truncations, restarts, peer boots and segment rollovers.
  */
-@Tag("slow")
 @Tag("simulation")
 class CrashPointTest {
     private static final long SEED = 20260101;
@@ -31,6 +30,16 @@ class CrashPointTest {
             List.of(GroupId.of("a"), GroupId.of("b"), GroupId.of("c"));
 
     @Test
+    void tornWritesAtAnyPointKeepAcknowledgedWrites() throws IOException {
+        CrashDisk whole = new CrashDisk();
+        workload(whole, new LogModel());
+        for (long point = 1; point <= whole.operations(); point++) {
+            crashOnce(point, 2 + RANDOM_SURVIVALS); // a random choice that the next test omits
+        }
+    }
+
+    @Test
+    @Tag("slow")
     void crashAtAnyPointKeepsAcknowledgedWritesAndInventsNone() throws IOException {
         CrashDisk whole = new CrashDisk();
         workload(whole, new LogModel());
@@ -75,6 +84,7 @@ class CrashPointTest {
     }
 
     @Test
+    @Tag("slow")
     void remainsOfATornBatchNeverMixWithALaterOneOfTheSameShape() throws IOException {
         CrashDisk base = new CrashDisk();
         LogStore first = Samples.open(base, 1);

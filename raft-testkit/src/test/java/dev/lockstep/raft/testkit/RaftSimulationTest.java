@@ -28,6 +28,15 @@ class RaftSimulationTest {
         }
     }
 
+    /** The run throws if a write is lost, or if the history is not linearizable. */
+    @Test
+    void oneSeedWithFaultsPassesAllChecks() {
+        SimulationReport report = new RaftSimulation(1).run();
+        assertThat(report.faults()).isNotEmpty();
+        assertThat(report.elections()).isGreaterThan(1);
+        assertThat(report.ok()).isPositive();
+    }
+
     /** Prints the coverage table, and fails on a violation or a missed coverage goal. */
     @Test
     @Tag("slow")

@@ -17,10 +17,8 @@ import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("slow")
 class PeerClientTest {
     private final PeerClient client = new PeerClient(SSLContext::getDefault, Runnable::run);
     private ServerSocket peer;

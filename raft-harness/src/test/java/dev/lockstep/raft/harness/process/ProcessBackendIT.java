@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
@@ -20,7 +21,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Nothing may be lost.
  */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
-@Tag("slow")
 class ProcessBackendIT {
     private static final long WRITES = 20;
 
@@ -28,6 +28,7 @@ class ProcessBackendIT {
     private final ClusterExtension extension = new ClusterExtension("--segment-bytes=1048576");
 
     @Test
+    @Tag("slow")
     void hostsCannotDialAroundAPartition() throws Exception {
         ScriptedCluster cluster = extension.cluster();
         ProcessCluster backend = cluster.backend();
@@ -62,6 +63,7 @@ class ProcessBackendIT {
     }
 
     @Test
+    @Tag("slow")
     void diskFaultsCombineWithPausesAndKills() throws Exception {
         ScriptedCluster cluster = extension.cluster();
         Cluster backend = cluster.backend();
@@ -104,7 +106,7 @@ class ProcessBackendIT {
             assertThat(cluster.backend().unexpectedExits())
                     .singleElement()
                     .asString()
-                    .startsWith(leader + " exited with status 137");
+                    .startsWith(leader + " exited with status " + (OS.WINDOWS.isCurrentOs() ? 1 : 137));
         }
     }
 }

@@ -3,6 +3,8 @@ package dev.lockstep.raft.storage.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.lockstep.raft.model.ClusterId;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.MembershipChange;
@@ -12,7 +14,9 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.ReadLevel;
+import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.storage.tools.Tool.Result;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -23,8 +27,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(180)
-@Tag("slow")
 class RecoverGroupTest {
+    private static final Fault DIVERGED = new Fault(Fault.Code.STATE_DIVERGED, "it differs.");
+
     @TempDir Path root;
 
     private Path at(String name) {
@@ -36,8 +41,46 @@ class RecoverGroupTest {
         assertThat(result.exit()).as(result.toString()).isZero();
     }
 
+    private LogStore open(String name) throws IOException {
+        return FileStorage.in(at(name)).withSegmentBytes(64 << 10).open(new ClusterId("c"), NodeId.of("n1"));
+    }
+
+    private void createHealthyAndDivergedGroup() throws Exception {
+        try (Cluster cluster = new Cluster("c")) {
+            cluster.start("n1", at("n1")).start("n2", at("n2")).start("n3", at("n3"));
+            for (String group : List.of("healthy", "diverged")) {
+                cluster.open(group, "n1", "n2", "n3");
+                Cluster.add(cluster.group("n1", group), 1);
+            }
+        }
+        try (LogStore store = open("n1")) {
+            store.recordFault(GroupId.of("diverged"), DIVERGED);
+        }
+    }
+
+    @Test
+    void divergedReplicaIsRefusedAndStaysHaltedWhenAnotherGroupIsRecovered() throws Exception {
+        createHealthyAndDivergedGroup();
+        Result refused = recover("diverged");
+        assertThat(refused.exit()).isEqualTo(StorageCommand.REFUSED);
+        assertThat(refused.err()).contains("STATE_DIVERGED");
+        assertThat(at("new")).doesNotExist();
+
+        assertThat(recover("healthy").exit()).isZero();
+        try (LogStore store = open("new")) {
+            assertThat(store.recordedFault(GroupId.of("diverged"))).isEqualTo(DIVERGED);
+            assertThat(store.recordedFault(GroupId.of("healthy"))).isNull();
+            assertThat(store.replica(GroupId.of("healthy")).membership().voters()).hasSize(1);
+        }
+    }
+
+    private Result recover(String group) {
+        return Tool.run("recover-group", at("n1"), "--into", at("new"), "--group", group, "--index-floor=50", "--yes");
+    }
+
     /** The group's log has configurations, which name the replicas that are lost later. */
     @Test
+    @Tag("slow")
     void lostReplicasReturnAndRejoinWhileTheOtherGroupKeepsItsHistory() throws Exception {
         try (Cluster cluster = new Cluster("c", "sum", "other")) {
             cluster.start("n1", at("n1")).start("n2", at("n2")).start("n3", at("n3"));

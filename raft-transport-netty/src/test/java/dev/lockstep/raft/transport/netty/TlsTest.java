@@ -36,7 +36,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EnumSource(
         value = SslProvider.class,
         names = {"JDK", "OPENSSL"})
-@Tag("slow")
 class TlsTest extends LeakChecked {
     @TempDir private Path folder;
     @Parameter private SslProvider provider;
@@ -94,6 +93,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void hostsWithTheSameCaExchangeMessagesOfAnySize() throws Exception {
         TestHost n1 = start("n1", authority.issue("n1"));
         TestHost n2 =
@@ -118,6 +118,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void aCertificateOfAnotherAuthorityIsRefused() throws Exception {
         TestAuthority stranger = new TestAuthority(folder.resolve("stranger"), "a stranger");
         TestHost n1 = start("n1", authority.issue("n1"));
@@ -135,6 +136,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void rejectionOfABootIsNotAcceptedFromTheWrongCertificate() throws Exception {
         TestHost n2 =
                 start("n2", authority.issue("n3").withNaming((certificate, cluster, node) -> true));
@@ -151,6 +153,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void validCertificateDoesNotBypassListedPeersOnly() throws Exception {
         NettyOptions listed = TestNet.FAST.with().listedPeersOnly(true).build();
         TestHost n1 = net.start(Samples.identity("n1", 1), listed, authority.issue("n1"), provider);
@@ -170,6 +173,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void expiredCertificateIsRefusedAndItsRenewalAcceptedWithoutARestart() throws Exception {
         TestHost n1 = start("n1", authority.issue("n1"));
         TlsOptions expired =
@@ -186,6 +190,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void plaintextAndTlsRefuseEachOther() throws Exception {
         TestHost n1 = start("n1", authority.issue("n1"));
         TestHost n2 = start("n2", null);
@@ -194,6 +199,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void certificatesRotateUnderTrafficWithoutDisconnects() throws Exception {
         TlsOptions options = authority.issue("n1");
         TestHost n1 = start("n1", options);
@@ -216,6 +222,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void unusableFilesAreReportedAndTheOldOnesStayInUse() throws Exception {
         TlsOptions options = authority.issue("n1");
         TestHost n1 = start("n1", options);
@@ -249,6 +256,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void earlierExpiryOfAnIntermediateCertificateCounts() throws Exception {
         TlsOptions options = authority.issue("n1", GeneralName.dNSName, "n1", Duration.ofDays(80));
         String own = Files.readString(options.certificate());
@@ -271,6 +279,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void notYetValidCertificateIsAcceptedOnceValid() throws Exception {
         TestHost n1 = start("n1", authority.issue("n1").withReloadInterval(Duration.ofMillis(10)));
         Instant before = n1.transport.certificateExpiry();
@@ -288,6 +297,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void aHostWhoseFilesCanNotBeUsedDoesNotStart() throws Exception {
         TlsOptions options = authority.issue("n1");
         assertThatThrownBy(() -> start("n2", options)).hasMessageContaining("node n2");
@@ -298,6 +308,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void protocolsAndCiphersAreConfigurableAndAMismatchIsReported() throws Exception {
         String cipher = "TLS_AES_256_GCM_SHA384";
         TestHost n1 = start("n1", authority.issue("n1").withCiphers(cipher));
@@ -323,6 +334,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void hostsWithoutACipherInCommonRefuseEachOther() throws Exception {
         TestHost n1 = start("n1", authority.issue("n1").withCiphers("TLS_AES_256_GCM_SHA384"));
         TestHost n2 = start("n2", authority.issue("n2").withCiphers("TLS_AES_128_GCM_SHA256"));
@@ -330,6 +342,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void garbageOrSilenceInATlsHandshakeDoesNotAffectOtherPeers() throws Exception {
         NettyOptions brief = TestNet.FAST.with().handshakeTimeout(Duration.ofMillis(500)).build();
         TestHost n1 = start("n1", authority.issue("n1"));
@@ -379,6 +392,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void peerWithoutACertificateIsRefused() throws Exception {
         TestHost n1 = start("n1", authority.issue("n1"));
         try (RawPeer unknown = dial(n1, null)) {
@@ -392,6 +406,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void protocolChecksAlsoApplyOverTls() throws Exception {
         NettyOptions brief = TestNet.FAST.with().handshakeTimeout(Duration.ofSeconds(1)).build();
         TestHost n1 = net.start(Samples.identity("n1", 1), brief, authority.issue("n1"), provider);

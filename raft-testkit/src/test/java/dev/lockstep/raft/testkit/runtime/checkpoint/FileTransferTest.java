@@ -33,7 +33,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Transfers a durable state from n1 to n3, as a checkpoint or packed. */
-@Tag("slow")
 @Tag("simulation")
 class FileTransferTest {
     private static final List<NodeId> NODES =
@@ -162,6 +161,7 @@ class FileTransferTest {
         "false,SENDER",
         "true,SENDER"
     })
+    @Tag("slow")
     void downloadResumesAfterRestart(boolean files, Restart restart) throws IOException {
         downloadMost(files);
         write(1);
@@ -197,6 +197,7 @@ class FileTransferTest {
     }
 
     @Test
+    @Tag("slow")
     void anotherSenderReplacesOneThatStaysDownAndSkipsCompleteFiles() throws IOException {
         downloadMost(true);
         kill(SENDER);
@@ -217,6 +218,7 @@ class FileTransferTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("slow")
     void checkpointsAndPackedSnapshotsAreInterchangeable(boolean sendsFiles) throws IOException {
         begin(sendsFiles, !sendsFiles, SMALL, 10_000);
         miss(2);
@@ -240,6 +242,7 @@ class FileTransferTest {
     }
 
     @Test
+    @Tag("slow")
     void downloadedCheckpointIsRestoredAtTheNextOpen() throws IOException {
         stopBeforeRestore();
         start(RECEIVER);
@@ -248,6 +251,7 @@ class FileTransferTest {
     }
 
     @Test
+    @Tag("slow")
     void corruptCheckpointIsFetchedAgainInsteadOfRestored() throws IOException {
         stopBeforeRestore();
         corrupt(RECEIVER);
@@ -260,6 +264,7 @@ class FileTransferTest {
     }
 
     @Test
+    @Tag("slow")
     void storeIsSyncedBeforeASnapshotReliesOnIt() throws IOException {
         begin(true, true, SMALL, 10_000);
         world.join(groups[SENDER].backup()).close();
@@ -283,6 +288,7 @@ class FileTransferTest {
     }
 
     @Test
+    @Tag("slow")
     void backupOfChangedFileFails() throws IOException {
         begin(true, true, SMALL, 10_000);
         try (Backup backup = world.join(groups[SENDER].backup())) {
@@ -293,6 +299,7 @@ class FileTransferTest {
     }
 
     @Test
+    @Tag("slow")
     void unusedCheckpointsExpireOnceNoBackupReadsThem() throws IOException {
         begin(true, true, SMALL, 10_000);
         miss(2);
@@ -311,6 +318,7 @@ class FileTransferTest {
     }
 
     @Test
+    @Tag("slow")
     void receiverSurvivesKillsThroughoutTheTransferAndLeavesNothing() throws IOException {
         begin(true, true, SMALL, 30_000);
         for (int micros = 0; micros < 12_000; micros += 1000) {
