@@ -6,16 +6,19 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code raft-testkit/mutants}, which reports the test and the seed that catch each
@@ -52,6 +55,8 @@ final class Mutants {
               --budget M       CPU minutes of seeds for a mutant that no test catches. Default: 60.
               --beside S       CPU seconds of seeds for a mutant that a test catches. Default: 0.
               --from N         First seed. Default: 1.
+              --shuffle SEED   Run the mutants in the random order of this seed.
+              --minutes M      Start no further mutant after M minutes. Default: no limit.
               --list           List the mutants without running them.
               --compile-only   Only compile each mutant, into raft-testkit/target/mutants/NUMBER/classes.
             """;
@@ -69,6 +74,8 @@ final class Mutants {
     private long budgetSeconds = 3_600;
     private long besideSeconds;
     private long from = 1;
+    private @Nullable Random shuffle;
+    private long limitNanos = Long.MAX_VALUE;
     private final List<String> wanted = new ArrayList<>();
     private final List<Row> rows = new CopyOnWriteArrayList<>();
     private final List<String> broken = new CopyOnWriteArrayList<>();
@@ -108,8 +115,10 @@ final class Mutants {
         }
         List<Mutant> mutants =
                 Mutant.in(root.resolve("raft-testkit/mutants.d")).stream()
-                        .filter(this::isWanted)
-                        .toList();
+                        .filter(this::isWanted).collect(Collectors.toCollection(ArrayList::new));
+        if (shuffle != null) {
+            Collections.shuffle(mutants, shuffle);
+        }
         if (mutants.isEmpty()) {
             out.println("raft-testkit/mutants.d has none of " + wanted);
             return 2;
@@ -154,6 +163,8 @@ final class Mutants {
                 }
                 case "--no-build" -> {} // handled by the script
                 case "--jobs" -> jobs = Math.max(1, (int) number(arguments, ++i));
+case "--shuffle" -> shuffle = new Random((long) number(arguments, ++i));
+case "--minutes" -> limitNanos = (long) (60e9 * number(arguments, ++i));
                 case "--list" -> list = true;
                 case "--compile-only" -> compileOnly = true;
                 case "--budget" -> budgetSeconds = (long) (60 * number(arguments, ++i));
@@ -202,8 +213,9 @@ final class Mutants {
         out.printf(ROW, "no", "mutant", "caught by test", "core-s", "by seed", "seeds", "core-s");
         new ClassArchive(root, System.getProperty("java.class.path")).create();
         ExecutorService workers = Executors.newFixedThreadPool(jobs);
+long start = System.nanoTime();
         for (Mutant mutant : mutants) {
-            workers.execute(() -> evaluateOrReport(hunter, mutant));
+            workers.execute(() -> { if (System.nanoTime() - start < limitNanos) { evaluateOrReport(hunter, mutant); } });
         }
         workers.shutdown();
         workers.awaitTermination(Long.MAX_VALUE, TimeUnit.SECONDS);
