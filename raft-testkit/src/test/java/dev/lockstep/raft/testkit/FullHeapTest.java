@@ -10,12 +10,11 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.DataInputStream;
 import java.io.File;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,6 +22,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,11 +30,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** Fills the heap of a child JVM while its host, on real files and sockets, has calls pending. */
 @Tag("slow")
 class FullHeapTest {
+@AutoClose private final HeldPorts ports = new HeldPorts();
+
     @Test
     void hostStopsWithTheCauseAndRestartsInTheSameProcess(@TempDir Path directory)
             throws Exception {
         Path output = directory.resolve("output");
-        Process child =
+        String peer = ports.next("n1"); ports.letHostsListen();
+Process child =
                 new ProcessBuilder(
                                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                                 "-Xmx48m",
@@ -45,7 +48,7 @@ class FullHeapTest {
                                         + File.pathSeparator
                                         + System.getProperty("jdk.module.path", ""),
                                 Child.class.getName(),
-                                directory.resolve("data").toString())
+                                directory.resolve("data").toString(), peer)
                         .redirectErrorStream(true)
                         .redirectOutput(output.toFile())
                         .start();
@@ -64,13 +67,10 @@ class FullHeapTest {
         private long count;
 
         public static void main(String[] args) throws Exception {
-            int port;
-            try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-                port = free.getLocalPort();
-            }
+            String peer = args[1];
             long acknowledged = 0;
             long possible = 0;
-            try (RaftHost host = start(args[0], port)) {
+            try (RaftHost host = start(args[0], peer)) {
                 RaftGroup group = host.open("count", new Child());
                 List<CompletableFuture<Payload>> writes = new ArrayList<>();
                 writes.add(group.propose(Payload.EMPTY));
@@ -92,7 +92,7 @@ class FullHeapTest {
                         .contains("JVM_ERROR", "OutOfMemoryError");
                 assertThat(failureOf(group.propose(Payload.EMPTY))).isInstanceOf(NotDone.class);
             }
-            try (RaftHost host = start(args[0], port)) {
+            try (RaftHost host = start(args[0], peer)) {
                 Payload count = host.open("count", new Child()).read(Payload.EMPTY).get();
                 assertThat(count.asLong()).isBetween(acknowledged, possible);
             }
@@ -119,11 +119,11 @@ class FullHeapTest {
             return call.handle((result, cause) -> cause).get(20, TimeUnit.SECONDS);
         }
 
-        private static RaftHost start(String directory, int port) throws IOException {
+        private static RaftHost start(String directory, String peer) throws IOException {
             return RaftHost.builder()
                     .cluster("test")
                     .node("n1")
-                    .peers("n1=127.0.0.1:" + port)
+                    .peers(peer)
                     .storage(FileStorage.in(Path.of(directory)).withSegmentBytes(4 << 20))
                     .transport(NettyTransport.plaintext())
                     .start();

@@ -28,7 +28,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>Clients never believe that they hold more than the capacity, tokens rise, waiters are served
  * in order, abandoned requests hold nothing, and the state ends empty.
  */
-@Tag("slow")
 class PermitSimulationTest {
     private static final Duration RUN = Duration.ofSeconds(60);
     private static final Duration LONGEST_WAIT = LEASE_TTL.multipliedBy(3);
@@ -52,12 +51,14 @@ class PermitSimulationTest {
 
     @ParameterizedTest
     @MethodSource("cases")
+    @Tag("slow")
     void holdersNeverExceedTheCapacity(Primitive primitive, long seed) {
         contend(primitive, seed, LEASE_TTL);
     }
 
     @ParameterizedTest
     @MethodSource("cases")
+    @Tag("slow")
     void abandonedRequestsHoldNothing(Primitive primitive, long seed) {
         contend(primitive, seed, LONG_TTL);
     }
@@ -113,6 +114,7 @@ class PermitSimulationTest {
 
     @ParameterizedTest
     @MethodSource("cases")
+    @Tag("slow")
     void waitersAreServedInOrderOfArrival(Primitive primitive, long seed) {
         try (var simulation = new CoordinationSimulation(seed)) {
             CompletableFuture<Void> allQueued = new CompletableFuture<>();
@@ -191,6 +193,7 @@ class PermitSimulationTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    @Tag("slow")
     void standingCandidatesEndWithOneLeaderThatAllObserve(long seed) {
         try (var simulation = new CoordinationSimulation(seed, MAX_DRIFT_PPM)) {
             PermitModel model = new PermitModel(1);
