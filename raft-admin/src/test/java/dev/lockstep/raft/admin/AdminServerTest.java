@@ -171,7 +171,7 @@ ports.letHostsListen();            return RaftHost.builder()
                         List.of(
                                 Path.of(System.getProperty("java.home"), "bin", "keytool")
                                         .toString(),
-                                "-genkeypair",
+                                "-J-XX:TieredStopAtLevel=1", "-genkeypair",
                                 "-keystore",
                                 file.toString()));
         keytool.addAll(

@@ -26,7 +26,7 @@ class SeedAddressesTest {
             Process client =
                     new ProcessBuilder(
                                     Path.of(System.getProperty("java.home"), "bin", "java")
-                                            .toString(),
+                                            .toString(),"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
                                     "-Djdk.net.hosts.file="
                                             + Files.createFile(directory.resolve("hosts")),
                                     "-cp",

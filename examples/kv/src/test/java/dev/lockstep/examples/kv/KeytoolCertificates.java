@@ -27,7 +27,7 @@ final class KeytoolCertificates {
                 new ProcessBuilder(
                                 Path.of(System.getProperty("java.home"), "bin", "keytool")
                                         .toString(),
-                                "-genkeypair",
+                                "-J-XX:TieredStopAtLevel=1", "-genkeypair",
                                 "-keyalg",
                                 "EC",
                                 "-groupname",

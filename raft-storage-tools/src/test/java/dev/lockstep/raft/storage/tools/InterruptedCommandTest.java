@@ -13,7 +13,9 @@ import dev.lockstep.raft.storage.StorageInspection;
 import java.io.BufferedReader;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
+import java.io.RandomAccessFile;
 import java.io.Reader;
 import java.io.Writer;
 import java.nio.file.Files;
@@ -196,10 +198,28 @@ class InterruptedCommandTest {
         Path copy = root.resolve("copy" + copies++);
         try (Stream<Path> all = Files.walk(directory)) {
             for (Path file : all.toList()) {
-                Files.copy(file, copy.resolve(directory.relativize(file)));
+                Path target = copy.resolve(directory.relativize(file));
+if (Files.size(file) > 1 << 20) { copySparsely(file, target); } else { Files.copy(file, target); }
             }
         }
         return copy;
+    }
+
+    /** Leaves holes for the zeros that fill most of a preallocated segment. */
+    private static void copySparsely(Path file, Path target) throws IOException {
+        byte[] zeros = new byte[64 << 10];
+        byte[] chunk = new byte[zeros.length];
+        try (InputStream in = Files.newInputStream(file); RandomAccessFile out = new RandomAccessFile(target.toFile(), "rw")) {
+            long position = 0;
+            for (int read = in.read(chunk); read > 0; read = in.read(chunk)) {
+                if (!Arrays.equals(chunk, zeros)) {
+                    out.seek(position);
+                    out.write(chunk, 0, read);
+                }
+                position += read;
+            }
+            out.setLength(position);
+        }
     }
 
     private static String[] arguments(Path work, String command) {

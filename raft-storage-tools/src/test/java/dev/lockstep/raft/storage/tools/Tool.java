@@ -16,20 +16,29 @@ import picocli.CommandLine;
 
 /** Runs the tool as its operator does. */
 final class Tool {
+    /** Building a command line costs more than most commands. Each run resets its options. */
+    private static final ThreadLocal<CommandLine> WITHOUT_INPUT = ThreadLocal.withInitial(() -> line(""));
+
     private Tool() {}
 
     record Result(int exit, String out, String err) {}
 
     static Result run(Object... arguments) {
-        return answering("", arguments);
+        return execute(WITHOUT_INPUT.get(), arguments);
     }
 
     static Result answering(String answer, Object... arguments) {
+return execute(line(answer), arguments);
+}
+
+private static CommandLine line(String input) {
+return StorageCommand.line(new BufferedReader(new StringReader(input)));
+}
+
+private static Result execute(CommandLine line, Object[] arguments) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-        CommandLine line =
-                StorageCommand.line(new BufferedReader(new StringReader(answer)))
-                        .setOut(new PrintWriter(out, true))
+line                        .setOut(new PrintWriter(out, true))
                         .setErr(new PrintWriter(err, true));
         int exit =
                 line.execute(Arrays.stream(arguments).map(Object::toString).toArray(String[]::new));

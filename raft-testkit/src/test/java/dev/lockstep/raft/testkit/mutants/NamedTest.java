@@ -5,6 +5,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -15,14 +17,20 @@ import java.util.stream.Stream;
  * @param name the simple name of a class, optionally followed by {@code #method}
  */
 record NamedTest(String module, String name) {
+    /** The files of each test folder, which hundreds of mutants share. */
+    private static final Map<Path, List<Path>> SOURCES = new ConcurrentHashMap<>();
+
     /** Returns the name with its package, after checking that the test exists. */
     String qualifiedName(Path root) throws IOException {
         String[] parts = name.split("#", 2);
         Path folder = root.resolve(module).resolve("src/test/java");
-        List<Path> sources;
-        try (Stream<Path> files = Files.walk(folder)) {
-            sources = files.filter(file -> file.endsWith(parts[0] + ".java")).toList();
+        if (!SOURCES.containsKey(folder)) {
+            try (Stream<Path> files = Files.walk(folder)) {
+                SOURCES.put(folder, files.toList());
+            }
         }
+        Path fileName = Path.of(parts[0] + ".java");
+        List<Path> sources = SOURCES.get(folder).stream().filter(file -> file.endsWith(fileName)).toList();
         if (sources.size() != 1) {
             throw new IllegalArgumentException(
                     module + " has " + sources.size() + " test classes named " + parts[0]);
