@@ -131,8 +131,8 @@ class JsonReplayTest {
         return Replay.of(root.resolve(node), "seats");
     }
 
-
-    private RaftHost start(String node, String... peers) throws IOException {ports.letHostsListen();
+    private RaftHost start(String node, String... peers) throws IOException {
+        ports.letHostsListen();
         return RaftHost.builder()
                 .cluster("test")
                 .node(node)

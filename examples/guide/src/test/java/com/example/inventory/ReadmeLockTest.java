@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the README's first Java block as a program, changing only its port. */
 class ReadmeLockTest {
-@AutoClose private final HeldPorts ports = new HeldPorts();
+    @AutoClose private final HeldPorts ports = new HeldPorts();
 
     @Test
     @Tag("slow")
@@ -23,8 +23,10 @@ class ReadmeLockTest {
                         .split("```java", 2)[1]
                         .split("```", 2)[0];
         assertThat(source).contains("n1=127.0.0.1:7011");
-        Files.writeString(directory.resolve("Restock.java"), source.replace("n1=127.0.0.1:7011", ports.next("n1")));
-ports.letHostsListen();
+        Files.writeString(
+                directory.resolve("Restock.java"),
+                source.replace("n1=127.0.0.1:7011", ports.next("n1")));
+        ports.letHostsListen();
         Path output = directory.resolve("output");
         Process process =
                 new ProcessBuilder(

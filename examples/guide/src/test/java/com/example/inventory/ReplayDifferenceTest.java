@@ -182,8 +182,8 @@ class ReplayDifferenceTest {
         return Replay.of(root.resolve(node), "stock");
     }
 
-
-    private RaftHost start(String node, String... peers) throws IOException {ports.letHostsListen();
+    private RaftHost start(String node, String... peers) throws IOException {
+        ports.letHostsListen();
         return RaftHost.builder()
                 .cluster("test")
                 .node(node)

@@ -55,13 +55,14 @@ class AdminServerTest {
 
     private RaftHost.Builder host(AdminServer admin) throws IOException {
         String peer = ports.next("n1");
-ports.letHostsListen();            return RaftHost.builder()
-                    .cluster("test")
-                    .node("n1")
-                    .peers(peer)
-                    .storage(FileStorage.in(directory.resolve("data")).withSegmentBytes(4 << 20))
-                    .transport(NettyTransport.plaintext())
-                    .extension(admin);
+        ports.letHostsListen();
+        return RaftHost.builder()
+                .cluster("test")
+                .node("n1")
+                .peers(peer)
+                .storage(FileStorage.in(directory.resolve("data")).withSegmentBytes(4 << 20))
+                .transport(NettyTransport.plaintext())
+                .extension(admin);
     }
 
     @Test
@@ -171,7 +172,8 @@ ports.letHostsListen();            return RaftHost.builder()
                         List.of(
                                 Path.of(System.getProperty("java.home"), "bin", "keytool")
                                         .toString(),
-                                "-J-XX:TieredStopAtLevel=1", "-genkeypair",
+                                "-J-XX:TieredStopAtLevel=1",
+                                "-genkeypair",
                                 "-keystore",
                                 file.toString()));
         keytool.addAll(

@@ -92,7 +92,7 @@ class CoordinationPanelTest {
 
     private RaftHost start(AdminServer admin) throws IOException {
         String peer = ports.next("n1");
-ports.letHostsListen();
+        ports.letHostsListen();
         return RaftHost.builder()
                 .cluster("test")
                 .node("n1")

@@ -64,7 +64,8 @@ class DashboardBrowserTest {
                 "install Chromium or set CHROME_BIN");
         assertThat(browser).as("Chromium, which LOCKSTEP_REQUIRE_BROWSER requires").isPresent();
         tab = new BrowserTab(browser.orElseThrow(), directory);
-        String peers = String.join(",", ports.next("n1"), ports.next("n2"), ports.next("n3"));ports.letHostsListen();
+        String peers = String.join(",", ports.next("n1"), ports.next("n2"), ports.next("n3"));
+        ports.letHostsListen();
         for (String name : List.of("n1", "n2", "n3")) {
             AtomicBoolean dead = new AtomicBoolean();
             AdminServer admin = AdminServer.builder().listen("127.0.0.1:0").build();
@@ -252,7 +253,6 @@ class DashboardBrowserTest {
                                         ? true
                                         : method.invoke(real, arguments));
     }
-
 
     private static final class FailsOnCommand implements StateMachine {
         @Override

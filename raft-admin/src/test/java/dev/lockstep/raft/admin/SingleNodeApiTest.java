@@ -39,8 +39,9 @@ class SingleNodeApiTest {
     private RaftHost host;
     @TempDir Path directory;
 
-    private void start(String otherPeers) throws IOException {String peer = ports.next("n1");
-ports.letHostsListen();
+    private void start(String otherPeers) throws IOException {
+        String peer = ports.next("n1");
+        ports.letHostsListen();
         host =
                 RaftHost.builder()
                         .cluster("test")
@@ -99,7 +100,6 @@ ports.letHostsListen();
     private HttpURLConnection connect(String path) throws IOException {
         return (HttpURLConnection) URI.create(admin.url() + path).toURL().openConnection();
     }
-
 
     private static final class Stateless implements StateMachine {
         @Override

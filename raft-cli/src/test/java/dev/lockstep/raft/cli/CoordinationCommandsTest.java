@@ -432,7 +432,7 @@ class CoordinationCommandsTest {
             peers.add(ports.next(node));
         }
         ports.letHostsListen();
-for (int i = 0; i < nodes.length; i++) {
+        for (int i = 0; i < nodes.length; i++) {
             RaftHost host =
                     RaftHost.builder()
                             .cluster("test")

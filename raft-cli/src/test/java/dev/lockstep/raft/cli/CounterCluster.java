@@ -64,7 +64,7 @@ final class CounterCluster implements AutoCloseable {
         for (RaftHost host : hosts.values()) {
             host.close();
         }
-ports.close();
+        ports.close();
     }
 
     static final class Counter implements StateMachine {

@@ -61,8 +61,8 @@ class DoctorCommandTest {
         List<String> peers = new ArrayList<>();
         for (String node : List.of("n1", "n2", "n3")) {
             peers.add(ports.next(node));
-}
-ports.letHostsListen();
+        }
+        ports.letHostsListen();
         for (String node : List.of("n1", "n2", "n3")) {
             start(node, String.join(",", peers), certificate)
                     .open("odd", new ClusterCommandsTest.Stateless());
@@ -101,8 +101,9 @@ ports.letHostsListen();
                             List.of(NodeId.of("n1"), NodeId.of("n2")),
                             new ClusterCommandsTest.Stateless());
         }
-        List<String> perHost = HostFinding.CHECKS.stream().filter(check -> !check.equals("nodes")).toList();
-hosts.remove("n3").close(Duration.ofSeconds(5));
+        List<String> perHost =
+                HostFinding.CHECKS.stream().filter(check -> !check.equals("nodes")).toList();
+        hosts.remove("n3").close(Duration.ofSeconds(5));
         SOON.untilAsserted(
                 () ->
                         assertThat(run("doctor").fails(1, "").out())

@@ -92,10 +92,9 @@ class FilePermissionsTest {
         }
     }
 
-    private RaftHost start(Path data, Path volume, ScheduledBackups backups)
-            throws IOException {
+    private RaftHost start(Path data, Path volume, ScheduledBackups backups) throws IOException {
         String peer = ports.next("n1");
-ports.letHostsListen();
+        ports.letHostsListen();
         return RaftHost.builder()
                 .cluster("test")
                 .node("n1")

@@ -35,9 +35,9 @@ class JarIT {
     void witnessServesMetricsAndStopsOnASignal() throws Exception {
         Files.copy(Path.of("target/lockstep.jar"), directory.resolve("lockstep.jar"));
         String admin = ports.next("admin").substring("admin=".length());
-            Files.writeString(
-                    directory.resolve("w.properties"),
-                    """
+        Files.writeString(
+                directory.resolve("w.properties"),
+                """
                     cluster=shop
                     node=w
                     peers=%s, %s, %s
@@ -46,8 +46,8 @@ class JarIT {
                     storage.segment-bytes=1MiB
                     admin.listen=%s
                     """
-                            .formatted(
-                                    ports.next("n1"), ports.next("n2"), ports.next("w"), admin));ports.letHostsListen();
+                        .formatted(ports.next("n1"), ports.next("n2"), ports.next("w"), admin));
+        ports.letHostsListen();
         Path log = directory.resolve("err");
         Process witness = start("witness", "--config", "w.properties");
         try {

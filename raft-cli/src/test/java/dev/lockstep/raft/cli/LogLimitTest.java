@@ -52,7 +52,7 @@ class LogLimitTest {
     @Test
     void statusAndDoctorNameTheGroupAndTheRemedyWhileTheHostStaysReady() throws IOException {
         String peer = ports.next("n1");
-ports.letHostsListen();
+        ports.letHostsListen();
         try (RaftHost host =
                 RaftHost.builder()
                         .cluster("test")

@@ -26,7 +26,9 @@ class SeedAddressesTest {
             Process client =
                     new ProcessBuilder(
                                     Path.of(System.getProperty("java.home"), "bin", "java")
-                                            .toString(),"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
+                                            .toString(),
+                                    "-XX:TieredStopAtLevel=1",
+                                    "-XX:+UseSerialGC",
                                     "-Djdk.net.hosts.file="
                                             + Files.createFile(directory.resolve("hosts")),
                                     "-cp",

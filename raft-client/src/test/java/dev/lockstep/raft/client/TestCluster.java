@@ -262,6 +262,8 @@ final class TestCluster implements AutoCloseable {
         for (RaftHost host : hosts.values()) {
             host.close();
         }
-for (Socket holder : heldPorts) { holder.close(); }
+        for (Socket holder : heldPorts) {
+            holder.close();
+        }
     }
 }

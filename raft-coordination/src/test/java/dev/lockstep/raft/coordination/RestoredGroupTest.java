@@ -62,7 +62,9 @@ class RestoredGroupTest {
         Path output = root.resolve("output");
         Process tool =
                 new ProcessBuilder(
-                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
+                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                                "-XX:TieredStopAtLevel=1",
+                                "-XX:+UseSerialGC",
                                 "-cp",
                                 System.getProperty("java.class.path"),
                                 Main.class.getName(),

@@ -187,6 +187,6 @@ final class ObservedCluster implements AutoCloseable {
         for (String node : List.copyOf(hosts.keySet())) {
             stop(node);
         }
-ports.close();
+        ports.close();
     }
 }

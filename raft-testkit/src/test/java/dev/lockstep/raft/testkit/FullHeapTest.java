@@ -30,14 +30,15 @@ import org.junit.jupiter.api.io.TempDir;
 /** Fills the heap of a child JVM while its host, on real files and sockets, has calls pending. */
 @Tag("slow")
 class FullHeapTest {
-@AutoClose private final HeldPorts ports = new HeldPorts();
+    @AutoClose private final HeldPorts ports = new HeldPorts();
 
     @Test
     void hostStopsWithTheCauseAndRestartsInTheSameProcess(@TempDir Path directory)
             throws Exception {
         Path output = directory.resolve("output");
-        String peer = ports.next("n1"); ports.letHostsListen();
-Process child =
+        String peer = ports.next("n1");
+        ports.letHostsListen();
+        Process child =
                 new ProcessBuilder(
                                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                                 "-Xmx48m",
@@ -48,7 +49,8 @@ Process child =
                                         + File.pathSeparator
                                         + System.getProperty("jdk.module.path", ""),
                                 Child.class.getName(),
-                                directory.resolve("data").toString(), peer)
+                                directory.resolve("data").toString(),
+                                peer)
                         .redirectErrorStream(true)
                         .redirectOutput(output.toFile())
                         .start();

@@ -27,7 +27,8 @@ final class KeytoolCertificates {
                 new ProcessBuilder(
                                 Path.of(System.getProperty("java.home"), "bin", "keytool")
                                         .toString(),
-                                "-J-XX:TieredStopAtLevel=1", "-genkeypair",
+                                "-J-XX:TieredStopAtLevel=1",
+                                "-genkeypair",
                                 "-keyalg",
                                 "EC",
                                 "-groupname",

@@ -9,7 +9,9 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class AuditLogTest {
-    @AutoClose private final LoggedLines lines = new LoggedLines("dev.lockstep.raft.admin.audit", Level.INFO);
+    @AutoClose
+    private final LoggedLines lines = new LoggedLines("dev.lockstep.raft.admin.audit", Level.INFO);
+
     private final AuditLog audit = new AuditLog("n1");
 
     @Test

@@ -135,7 +135,13 @@ class ClientTrustTest {
         List<String> keytool = new ArrayList<>();
         keytool.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
         keytool.addAll(
-                List.of("-J-XX:TieredStopAtLevel=1", "-genkeypair", "-keystore", file.toString(), "-dname", "CN=" + name));
+                List.of(
+                        "-J-XX:TieredStopAtLevel=1",
+                        "-genkeypair",
+                        "-keystore",
+                        file.toString(),
+                        "-dname",
+                        "CN=" + name));
         keytool.addAll(
                 List.of("-alias a -keyalg EC -ext SAN=ip:127.0.0.1 -storepass secret".split(" ")));
         assertThat(new ProcessBuilder(keytool).start().waitFor()).isZero();

@@ -29,7 +29,9 @@ class ForgottenLockSimulationTest {
     private final SimulatedClient holder = simulation.client();
     private final SimulatedClient other = simulation.client();
 
-    @AutoClose private final LoggedLines log = new LoggedLines("dev.lockstep.raft.coordination.ThreadHolds", Level.WARN);
+    @AutoClose
+    private final LoggedLines log =
+            new LoggedLines("dev.lockstep.raft.coordination.ThreadHolds", Level.WARN);
 
     private void assertWarned(String lock, String advice) {
         assertThat(log.messages())

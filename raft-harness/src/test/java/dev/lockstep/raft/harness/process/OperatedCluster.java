@@ -123,7 +123,13 @@ final class OperatedCluster implements AutoCloseable {
                         directory.resolve("lockstep.jar"),
                         StandardCopyOption.REPLACE_EXISTING);
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        ProcessBuilder command = new ProcessBuilder(java, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC","-jar", jar.toString());
+        ProcessBuilder command =
+                new ProcessBuilder(
+                        java,
+                        "-XX:TieredStopAtLevel=1",
+                        "-XX:+UseSerialGC",
+                        "-jar",
+                        jar.toString());
         command.command().addAll(List.of(arguments));
         command.environment().putAll(environment());
         transcript.append(Programs.run(command.directory(directory.toFile())));

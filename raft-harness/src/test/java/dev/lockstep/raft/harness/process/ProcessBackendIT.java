@@ -106,7 +106,8 @@ class ProcessBackendIT {
             assertThat(cluster.backend().unexpectedExits())
                     .singleElement()
                     .asString()
-                    .startsWith(leader + " exited with status " + (OS.WINDOWS.isCurrentOs() ? 1 : 137));
+                    .startsWith(
+                            leader + " exited with status " + (OS.WINDOWS.isCurrentOs() ? 1 : 137));
         }
     }
 }

@@ -176,10 +176,10 @@ public final class ScriptedNode {
 
     List<String> command(NodeConfig config) {
         List<String> command = new ArrayList<>(wrapper);
-if (FakeClock.whyUnavailable().isEmpty()) {
-// No script moves a clock, and libfaketime slows every reading of it.
-command.addAll(List.of("env", "-u", "LD_PRELOAD"));
-}
+        if (FakeClock.whyUnavailable().isEmpty()) {
+            // No script moves a clock, and libfaketime slows every reading of it.
+            command.addAll(List.of("env", "-u", "LD_PRELOAD"));
+        }
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(jvmOptions);
         command.addAll(

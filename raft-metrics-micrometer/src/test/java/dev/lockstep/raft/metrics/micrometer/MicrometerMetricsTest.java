@@ -108,7 +108,8 @@ class MicrometerMetricsTest {
     }
 
     private void start(boolean tagsGroups) throws Exception {
-        String[] peers = {ports.next("n1"), ports.next("n2"), ports.next("n3")};ports.letHostsListen();
+        String[] peers = {ports.next("n1"), ports.next("n2"), ports.next("n3")};
+        ports.letHostsListen();
         for (int i = 1; i <= peers.length; i++) {
             MeterRegistry registry = new SimpleMeterRegistry();
             MicrometerMetrics.Builder builder = MicrometerMetrics.builder(registry, "n" + i);
@@ -138,7 +139,6 @@ class MicrometerMetricsTest {
         }
         groups.get(0).awaitLeader().get(30, TimeUnit.SECONDS);
     }
-
 
     private int leader() throws Exception {
         String name = groups.get(0).awaitLeader().get(30, TimeUnit.SECONDS).value();

@@ -199,7 +199,11 @@ class InterruptedCommandTest {
         try (Stream<Path> all = Files.walk(directory)) {
             for (Path file : all.toList()) {
                 Path target = copy.resolve(directory.relativize(file));
-if (Files.size(file) > 1 << 20) { copySparsely(file, target); } else { Files.copy(file, target); }
+                if (Files.size(file) > 1 << 20) {
+                    copySparsely(file, target);
+                } else {
+                    Files.copy(file, target);
+                }
             }
         }
         return copy;
@@ -209,7 +213,8 @@ if (Files.size(file) > 1 << 20) { copySparsely(file, target); } else { Files.cop
     private static void copySparsely(Path file, Path target) throws IOException {
         byte[] zeros = new byte[64 << 10];
         byte[] chunk = new byte[zeros.length];
-        try (InputStream in = Files.newInputStream(file); RandomAccessFile out = new RandomAccessFile(target.toFile(), "rw")) {
+        try (InputStream in = Files.newInputStream(file);
+                RandomAccessFile out = new RandomAccessFile(target.toFile(), "rw")) {
             long position = 0;
             for (int read = in.read(chunk); read > 0; read = in.read(chunk)) {
                 if (!Arrays.equals(chunk, zeros)) {

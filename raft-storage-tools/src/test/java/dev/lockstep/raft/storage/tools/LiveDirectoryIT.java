@@ -28,7 +28,9 @@ class LiveDirectoryIT {
         Path directory = root.resolve("n1");
         Process holder =
                 new ProcessBuilder(
-                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
+                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                                "-XX:TieredStopAtLevel=1",
+                                "-XX:+UseSerialGC",
                                 "-cp",
                                 System.getProperty("java.class.path"),
                                 Holder.class.getName(),

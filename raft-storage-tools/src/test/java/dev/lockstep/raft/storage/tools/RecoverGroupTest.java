@@ -42,7 +42,9 @@ class RecoverGroupTest {
     }
 
     private LogStore open(String name) throws IOException {
-        return FileStorage.in(at(name)).withSegmentBytes(64 << 10).open(new ClusterId("c"), NodeId.of("n1"));
+        return FileStorage.in(at(name))
+                .withSegmentBytes(64 << 10)
+                .open(new ClusterId("c"), NodeId.of("n1"));
     }
 
     private void createHealthyAndDivergedGroup() throws Exception {
@@ -75,7 +77,15 @@ class RecoverGroupTest {
     }
 
     private Result recover(String group) {
-        return Tool.run("recover-group", at("n1"), "--into", at("new"), "--group", group, "--index-floor=50", "--yes");
+        return Tool.run(
+                "recover-group",
+                at("n1"),
+                "--into",
+                at("new"),
+                "--group",
+                group,
+                "--index-floor=50",
+                "--yes");
     }
 
     /** The group's log has configurations, which name the replicas that are lost later. */

@@ -17,7 +17,8 @@ import picocli.CommandLine;
 /** Runs the tool as its operator does. */
 final class Tool {
     /** Building a command line costs more than most commands. Each run resets its options. */
-    private static final ThreadLocal<CommandLine> WITHOUT_INPUT = ThreadLocal.withInitial(() -> line(""));
+    private static final ThreadLocal<CommandLine> WITHOUT_INPUT =
+            ThreadLocal.withInitial(() -> line(""));
 
     private Tool() {}
 
@@ -28,18 +29,17 @@ final class Tool {
     }
 
     static Result answering(String answer, Object... arguments) {
-return execute(line(answer), arguments);
-}
+        return execute(line(answer), arguments);
+    }
 
-private static CommandLine line(String input) {
-return StorageCommand.line(new BufferedReader(new StringReader(input)));
-}
+    private static CommandLine line(String input) {
+        return StorageCommand.line(new BufferedReader(new StringReader(input)));
+    }
 
-private static Result execute(CommandLine line, Object[] arguments) {
+    private static Result execute(CommandLine line, Object[] arguments) {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
-line                        .setOut(new PrintWriter(out, true))
-                        .setErr(new PrintWriter(err, true));
+        line.setOut(new PrintWriter(out, true)).setErr(new PrintWriter(err, true));
         int exit =
                 line.execute(Arrays.stream(arguments).map(Object::toString).toArray(String[]::new));
         return new Result(exit, out.toString(), err.toString());

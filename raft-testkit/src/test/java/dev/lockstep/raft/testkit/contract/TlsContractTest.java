@@ -25,7 +25,13 @@ class TlsContractTest extends PlaintextContractTest {
         String keytool = Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
         String options =
                 "-genkeypair -keyalg EC -dname CN=contract -storepass secret -ext bc:c -ext san=dns:n1,dns:n2,dns:n3";
-        List<String> command = new ArrayList<>(List.of(keytool, "-J-XX:TieredStopAtLevel=1", "-keystore", keys.toString()));
+        List<String> command =
+                new ArrayList<>(
+                        List.of(
+                                keytool,
+                                "-J-XX:TieredStopAtLevel=1",
+                                "-keystore",
+                                keys.toString()));
         command.addAll(List.of(options.split(" ")));
         int status =
                 new ProcessBuilder(command)

@@ -115,7 +115,8 @@ final class Mutants {
         }
         List<Mutant> mutants =
                 Mutant.in(root.resolve("raft-testkit/mutants.d")).stream()
-                        .filter(this::isWanted).collect(Collectors.toCollection(ArrayList::new));
+                        .filter(this::isWanted)
+                        .collect(Collectors.toCollection(ArrayList::new));
         if (shuffle != null) {
             Collections.shuffle(mutants, shuffle);
         }
@@ -163,8 +164,8 @@ final class Mutants {
                 }
                 case "--no-build" -> {} // handled by the script
                 case "--jobs" -> jobs = Math.max(1, (int) number(arguments, ++i));
-case "--shuffle" -> shuffle = new Random((long) number(arguments, ++i));
-case "--minutes" -> limitNanos = (long) (60e9 * number(arguments, ++i));
+                case "--shuffle" -> shuffle = new Random((long) number(arguments, ++i));
+                case "--minutes" -> limitNanos = (long) (60e9 * number(arguments, ++i));
                 case "--list" -> list = true;
                 case "--compile-only" -> compileOnly = true;
                 case "--budget" -> budgetSeconds = (long) (60 * number(arguments, ++i));
@@ -213,9 +214,14 @@ case "--minutes" -> limitNanos = (long) (60e9 * number(arguments, ++i));
         out.printf(ROW, "no", "mutant", "caught by test", "core-s", "by seed", "seeds", "core-s");
         new ClassArchive(root, System.getProperty("java.class.path")).create();
         ExecutorService workers = Executors.newFixedThreadPool(jobs);
-long start = System.nanoTime();
+        long start = System.nanoTime();
         for (Mutant mutant : mutants) {
-            workers.execute(() -> { if (System.nanoTime() - start < limitNanos) { evaluateOrReport(hunter, mutant); } });
+            workers.execute(
+                    () -> {
+                        if (System.nanoTime() - start < limitNanos) {
+                            evaluateOrReport(hunter, mutant);
+                        }
+                    });
         }
         workers.shutdown();
         workers.awaitTermination(Long.MAX_VALUE, TimeUnit.SECONDS);

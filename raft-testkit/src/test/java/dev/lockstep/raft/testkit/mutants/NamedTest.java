@@ -30,7 +30,8 @@ record NamedTest(String module, String name) {
             }
         }
         Path fileName = Path.of(parts[0] + ".java");
-        List<Path> sources = SOURCES.get(folder).stream().filter(file -> file.endsWith(fileName)).toList();
+        List<Path> sources =
+                SOURCES.get(folder).stream().filter(file -> file.endsWith(fileName)).toList();
         if (sources.size() != 1) {
             throw new IllegalArgumentException(
                     module + " has " + sources.size() + " test classes named " + parts[0]);

@@ -56,7 +56,10 @@ class SoakTest {
                     .cacheBytes(256 << 10)
                     .build();
 
-    @AutoClose private final LoggedLines leaks = new LoggedLines(ResourceLeakDetector.class.getName(), Level.WARN);
+    @AutoClose
+    private final LoggedLines leaks =
+            new LoggedLines(ResourceLeakDetector.class.getName(), Level.WARN);
+
     private final ResourceLeakDetector.Level usual = ResourceLeakDetector.getLevel();
     private final AtomicBoolean over = new AtomicBoolean();
     private final LongAdder done = new LongAdder();

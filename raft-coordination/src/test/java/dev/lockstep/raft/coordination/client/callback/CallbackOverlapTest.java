@@ -104,10 +104,10 @@ class CallbackOverlapTest {
     }
 
     private List<String> overlapWarnings() {
-        
-            return log.messages().stream()
-                    .filter(message -> message.contains("callbackOverlap"))
-                    .toList();
+
+        return log.messages().stream()
+                .filter(message -> message.contains("callbackOverlap"))
+                .toList();
     }
 
     private void assertSerial(CallbackSource source, Runnable slow) {

@@ -49,7 +49,11 @@ class ScheduledCommandTest {
     private SimulatedWorld world;
     private final RaftCluster cluster =
             SimulatedWorld.cluster(3, Long.getLong("seed", 1), created -> world = created);
-    @AutoClose private final LoggedLines logged = new LoggedLines("dev.lockstep.raft.runtime.duty.CommandScheduler", Level.WARN);
+
+    @AutoClose
+    private final LoggedLines logged =
+            new LoggedLines("dev.lockstep.raft.runtime.duty.CommandScheduler", Level.WARN);
+
     private ReplicatedGroup<Alarms> group;
 
     @AfterEach

@@ -248,7 +248,8 @@ class SessionQuotaSimulationTest {
 
     @Test
     void warningNamesTheMemberThatLowersTheQuota() throws IOException {
-        LoggedLines logged = new LoggedLines("dev.lockstep.raft.runtime.duty.SessionQuota", Level.WARN);
+        LoggedLines logged =
+                new LoggedLines("dev.lockstep.raft.runtime.duty.SessionQuota", Level.WARN);
         try (logged) {
             RaftGroup group = openAll(1);
             SessionId session = await(group.openSession()).id();

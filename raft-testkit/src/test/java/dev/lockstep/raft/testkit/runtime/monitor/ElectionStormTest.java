@@ -45,7 +45,11 @@ class ElectionStormTest {
     private VirtualTime time;
     private SimulatedNetwork network;
     private final List<Host> hosts = new ArrayList<>();
-    @AutoClose private final LoggedLines log = new LoggedLines("dev.lockstep.raft.runtime.monitor", Level.WARN);
+
+    @AutoClose
+    private final LoggedLines log =
+            new LoggedLines("dev.lockstep.raft.runtime.monitor", Level.WARN);
+
     private int elections;
 
     /**

@@ -33,7 +33,9 @@ class TimerGateTest {
     private static final Codec<String> TEXT = Codec.of(Payload::of, Payload::asString);
 
     private final SimulatedHosts hosts = new SimulatedHosts();
-    @AutoClose private final LoggedLines log = new LoggedLines("dev.lockstep.raft.runtime", Level.WARN);
+
+    @AutoClose
+    private final LoggedLines log = new LoggedLines("dev.lockstep.raft.runtime", Level.WARN);
 
     private Rule rule;
     private boolean isFlagOn;
@@ -118,9 +120,7 @@ class TimerGateTest {
     }
 
     private List<String> logged(String part) {
-        return log.messages().stream()
-                .filter(line -> line.contains(part))
-                .toList();
+        return log.messages().stream().filter(line -> line.contains(part)).toList();
     }
 
     private void deploy(int version, boolean hasTimer, String... nodes) {
