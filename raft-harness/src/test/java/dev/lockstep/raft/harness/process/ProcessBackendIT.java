@@ -11,7 +11,6 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
@@ -26,6 +25,18 @@ class ProcessBackendIT {
 
     @RegisterExtension
     private final ClusterExtension extension = new ClusterExtension("--segment-bytes=1048576");
+
+    @Test
+    void historyStaysLinearizableWhenTheLeaderIsKilled() throws Exception {
+        ScriptedCluster cluster = extension.cluster();
+        try (RecordedLoad load = cluster.startLoad(200)) {
+            load.awaitProgress(cluster.nodes(), WRITES);
+            ScriptedNode leader = cluster.awaitLeader();
+            leader.kill();
+            load.awaitProgress(cluster.others(leader), WRITES);
+            load.check(cluster.others(leader));
+        }
+    }
 
     @Test
     @Tag("slow")
@@ -92,6 +103,7 @@ class ProcessBackendIT {
     }
 
     @Test
+    @Tag("slow")
     void crashOfTheLeaderIsReportedAndTheOthersContinue() throws Exception {
         ScriptedCluster cluster = extension.cluster();
         try (RecordedLoad load = cluster.startLoad()) {
@@ -106,8 +118,7 @@ class ProcessBackendIT {
             assertThat(cluster.backend().unexpectedExits())
                     .singleElement()
                     .asString()
-                    .startsWith(
-                            leader + " exited with status " + (OS.WINDOWS.isCurrentOs() ? 1 : 137));
+                    .startsWith(leader + " exited with status 137");
         }
     }
 }

@@ -25,14 +25,14 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Runs the harness's workloads during a scripted test, and its checker afterwards. */
 public final class RecordedLoad implements AutoCloseable {
-    private static final int OPERATIONS_PER_SECOND = 1500;
+    static final int OPERATIONS_PER_SECOND = 1500;
 
     private final Map<String, Long> writesByNode = new ConcurrentHashMap<>();
     private final Map<String, Outcome<String>> scriptedWrites = new HashMap<>();
     private final Path history;
     private final Clients clients;
 
-    RecordedLoad(Cluster cluster, Path history) throws IOException {
+    RecordedLoad(Cluster cluster, Path history, int operationsPerSecond) throws IOException {
         this.history = history;
         Client.Factory factory =
                 (node, timeout) ->
@@ -42,7 +42,7 @@ public final class RecordedLoad implements AutoCloseable {
                         Workloads.all(),
                         cluster.nodes(),
                         factory,
-                        OPERATIONS_PER_SECOND,
+                        operationsPerSecond,
                         1,
                         history,
                         System.nanoTime());

@@ -130,7 +130,11 @@ public final class ScriptedCluster implements AutoCloseable {
 
     /** Starts all workloads on all nodes. */
     public RecordedLoad startLoad() throws IOException {
-        return new RecordedLoad(backend, directory.resolve("history.ndjson"));
+        return startLoad(RecordedLoad.OPERATIONS_PER_SECOND);
+    }
+
+    RecordedLoad startLoad(int operationsPerSecond) throws IOException {
+        return new RecordedLoad(backend, directory.resolve("history.ndjson"), operationsPerSecond);
     }
 
     public List<ScriptedNode> nodes() {

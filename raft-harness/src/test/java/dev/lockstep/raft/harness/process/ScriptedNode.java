@@ -181,6 +181,11 @@ public final class ScriptedNode {
             command.addAll(List.of("env", "-u", "LD_PRELOAD"));
         }
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        if (classPath.equals(System.getProperty("java.class.path"))) {
+            // Verifying this build's own classes only slows the start.
+            command.addAll(
+                    List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
+        }
         command.addAll(jvmOptions);
         command.addAll(
                 List.of(
