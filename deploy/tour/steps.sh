@@ -281,7 +281,8 @@ step_mistakes() {
     for pod in kv-{0..2}; do kubectl exec "$pod" -- mv /data/raft /data/old-0; done
     stop_pods
     upgrade --set restore.enabled=false,cluster=kv-empty
-    started kv-{0..2}
+    started kv-1 kv-2
+    await logs_have kv-0 'has an unfinished restore'
     ! kubectl wait pod kv-1 --for condition=Ready --timeout 15s 2>/dev/null || fail "an empty cluster has started"
     [ "$(redis "$(address kv-1)" set empty 1)" != OK ] || fail "an empty cluster is writable"
 
