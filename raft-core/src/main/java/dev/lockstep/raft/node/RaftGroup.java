@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  * #awaitLeader}, {@link #awaitReady}, {@link #awaitVoter} and {@link #snapshot} have no timeout,
  * but fail when the replica closes or halts. {@link #stopped} waits until the replica has closed.
  * {@link #transferLeadership} takes up to two election timeouts. {@link #backup} has no timeout
- * once it is writing its snapshot.
+ * once it is writing its snapshot. A {@link #changeMembers} that promotes a learner also waits for
+ * that learner's comparison.
  *
  * <h2>Callbacks</h2>
  *
