@@ -135,18 +135,6 @@ final class Batch implements RowSource {
         return recentHashes == null ? RowHashCache.UNKNOWN : recentHashes.get(key);
     }
 
-    /** Returns whether the key is the last one that was looked up. */
-    boolean hasRead(byte[] key) {
-        return Arrays.equals(key, lastKey);
-    }
-
-    /** Notes that an existing row was looked up only for its hash. */
-    void onHashLookup() {
-        if (recentHashes != null) {
-            recentHashes.onMiss();
-        }
-    }
-
     void put(Table<?, ?> table, byte[] key, long oldHash, byte[] value) {
         if (checked != null) {
             checked.onPut(table, key, value);

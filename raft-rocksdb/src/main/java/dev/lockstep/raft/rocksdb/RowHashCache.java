@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * overwritten, even in part, therefore matches no tag. The chance of a false match is
  * 2<sup>-60</sup> per lookup.
  *
- * <p>The table starts small. An empty, larger one replaces it once stores have looked up as many
- * existing rows as it has slots, so a store that rarely overwrites rows takes little heap.
+ * <p>The table starts small. An empty, larger one replaces it once it has evicted twice as many
+ * rows as it has slots, so a store with few rows takes little heap.
  */
 final class RowHashCache {
     /** Stands for a row that is not cached. The rare row with this hash is always looked up. */
@@ -36,10 +36,10 @@ final class RowHashCache {
     private static final long MAX_BYTES = 64L << 20;
 
     /**
-     * Each growth forgets all rows. With this factor, all smaller tables together have cost lookups
-     * for a seventh of the current one's slots.
+     * Each growth forgets all rows, and looking a million of them up again kept blind puts at less
+     * than half their speed. So there are only three sizes: 16 KiB, 1 MiB and the limit.
      */
-    private static final int GROWTH = 8;
+    private static final int GROWTH = 64;
 
     private static final Slots SHARED = new Slots(new long[WINDOW_LONGS * GROWTH]);
 
@@ -74,19 +74,19 @@ final class RowHashCache {
         /** Soft, so that the table never causes an {@link OutOfMemoryError}. */
         private volatile SoftReference<long[]> table;
 
-        private final AtomicInteger missesLeft;
+        private final AtomicInteger evictionsLeft;
 
         Slots(long[] first) {
             table = new SoftReference<>(first);
-            missesLeft = new AtomicInteger(first.length / 2);
+            evictionsLeft = new AtomicInteger(first.length);
         }
 
         long @Nullable [] get() {
             return table.get();
         }
 
-        void onMiss() {
-            if (missesLeft.decrementAndGet() != 0) {
+        void onEviction() {
+            if (evictionsLeft.decrementAndGet() != 0) {
                 return;
             }
             long[] current = get();
@@ -98,13 +98,8 @@ final class RowHashCache {
             if (grown > longs + longs / 4) { // the free heap fluctuates
                 table = new SoftReference<>(new long[grown]);
             }
-            missesLeft.set((int) (Math.max(grown, longs) / 2));
+            evictionsLeft.set((int) Math.max(grown, longs));
         }
-    }
-
-    /** Notes that the hash of an existing row needed a lookup. */
-    void onMiss() {
-        slots.onMiss();
     }
 
     /** Returns the hash of the key's row, or {@link #UNKNOWN}. */
@@ -127,6 +122,7 @@ final class RowHashCache {
     void put(byte[] key, long hash) {
         long[] table = slots.get();
         if (table == null) {
+            slots.onEviction(); // the garbage collector has taken the table
             return;
         }
         digest(key, table.length);
@@ -139,7 +135,10 @@ final class RowHashCache {
             }
             chosen = old == UNKNOWN && chosen < 0 ? slot : chosen;
         }
-        chosen = chosen >= 0 ? chosen : window + (writes++ * 2 & WINDOW_LONGS - 1);
+        if (chosen < 0) {
+            chosen = window + (writes++ * 2 & WINDOW_LONGS - 1);
+            slots.onEviction();
+        }
         table[chosen] = hash;
         table[chosen + 1] = hash ^ tag;
     }

@@ -69,15 +69,7 @@ public final class Transaction extends ReadView {
 
     private long currentHash(Table<?, ?> table, byte[] key) {
         long cached = batch.cachedHash(key);
-        if (cached != RowHashCache.UNKNOWN) {
-            return cached;
-        }
-        boolean wasRead = batch.hasRead(key);
-        byte[] old = lookUp(table, key);
-        if (old != null && !wasRead) {
-            batch.onHashLookup();
-        }
-        return RowHash.of(key, old);
+        return cached != RowHashCache.UNKNOWN ? cached : RowHash.of(key, lookUp(table, key));
     }
 
     /** Deletes a row of {@link Table#RAW}, and returns whether it existed. */

@@ -51,7 +51,6 @@ class RowHashCacheTest {
                 long found = cache.get(key);
                 assertThat(found).isIn(RowHashCache.UNKNOWN, 10_000L * (round - 1) + i);
                 if (found == RowHashCache.UNKNOWN) {
-                    cache.onMiss();
                     misses++;
                 }
                 cache.put(key, 10_000L * round + i);
@@ -59,6 +58,28 @@ class RowHashCacheTest {
         }
 
         assertThat(misses).isLessThan(20);
+    }
+
+    @Test
+    void loadedRowsNeedNoLookupWhenTheyAreFirstOverwritten() {
+        RowHashCache cache = new RowHashCache(new long[32]);
+        IntStream.range(0, 20_000).forEach(i -> cache.put(key(i), i + 1));
+
+        // The two smaller tables have forgotten three rows for each of their slots.
+        assertThat(IntStream.range(0, 20_000).filter(i -> cache.get(key(i)) != i + 1))
+                .hasSizeLessThan(3_200);
+    }
+
+    @Test
+    void rowsThatComeAndGoDoNotGrowTheTable() {
+        RowHashCache cache = new RowHashCache(new long[32]);
+        cache.put(key(0), 7);
+        for (int i = 1; i < 1_000; i++) {
+            cache.put(key(i), i);
+            cache.put(key(i), RowHashCache.UNKNOWN);
+        }
+
+        assertThat(cache.get(key(0))).isEqualTo(7);
     }
 
     @Test
@@ -72,6 +93,8 @@ class RowHashCacheTest {
                             SplittableRandom random = new SplittableRandom(seed);
                             long[] latest = new long[10];
                             for (int i = 0; i < 200_000; i++) {
+                                // A cache that grew would have a table of its own.
+                                cache = i % table.length == 0 ? new RowHashCache(table) : cache;
                                 int number = random.nextInt(latest.length);
                                 long found = cache.get(key(number));
                                 if (found != RowHashCache.UNKNOWN && found != latest[number]) {
