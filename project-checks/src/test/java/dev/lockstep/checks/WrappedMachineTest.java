@@ -27,23 +27,24 @@ import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.spi.StoreMetrics;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.storage.tools.Replay;
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import dev.lockstep.raft.testkit.upgrade.UpgradeCheck;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs JSON and RocksDB state machines inside a {@link ForwardingStateMachine}. */
 class WrappedMachineTest {
+    @AutoClose private static final HeldPorts PORTS = new HeldPorts();
     private static final Codecs<String, String, Long> JSON =
             JsonCodecs.of(String.class, String.class, Long.class);
 
@@ -251,16 +252,16 @@ class WrappedMachineTest {
         return RaftHost.builder()
                 .cluster("c")
                 .node("n1")
-                .peers("n1=127.0.0.1:" + freePort())
+                .peers(reserveAddress())
                 .storage(FileStorage.in(root.resolve("data")))
                 .transport(NettyTransport.plaintext())
                 .metrics(metrics)
                 .start();
     }
 
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
+    private static String reserveAddress() throws IOException {
+        String address = PORTS.next("n1");
+        PORTS.letHostsListen();
+        return address;
     }
 }
