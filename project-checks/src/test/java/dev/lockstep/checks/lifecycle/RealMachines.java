@@ -100,7 +100,7 @@ final class RealMachines implements Machines {
                         .collect(Collectors.joining(","));
         String[] arguments =
                 Stream.concat(
-                                Stream.of(("--timeout 60s " + words).split(" ")),
+                                Stream.of(words.replaceFirst(" |$", " --timeout 60s$0").split(" ")),
                                 Stream.of(more).map(Object::toString))
                         .toArray(String[]::new);
         StringWriter text = new StringWriter();

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.ParameterException;
@@ -98,11 +99,12 @@ public final class Main {
             PrintWriter err,
             boolean terminal,
             String[] arguments) {
+        String[] words = expandHelp(arguments);
         try {
-            return commandLine(environment, new Output(out, err, terminal))
+            return commandLine(environment, new Output(out, err, terminal), words)
                     .setOut(out)
                     .setErr(err)
-                    .execute(expandHelp(arguments));
+                    .execute(words);
         } finally {
             out.flush();
             err.flush();
@@ -124,28 +126,49 @@ public final class Main {
         return words.toArray(String[]::new);
     }
 
-    private static CommandLine commandLine(Map<String, String> environment, Output output) {
+    /**
+     * Builds the subcommand that the first word names, or else all of them. Reading all their
+     * annotations takes longer than most commands do.
+     */
+    private static CommandLine commands(
+            Map<String, String> environment, Output output, String[] words) {
         Connection connection = new Connection(environment, output::warn);
+        Map<String, Supplier<Object>> subcommands = new LinkedHashMap<>();
+        subcommands.put("status", () -> new StatusCommand(connection, output));
+        subcommands.put("doctor", () -> new DoctorCommand(connection, output));
+        subcommands.put("resources", () -> new ResourcesCommand(connection, output));
+        subcommands.put("members", () -> new MembersCommand(connection, output));
+        subcommands.put("shards", () -> new ShardsCommand(connection, output));
+        subcommands.put("reset", () -> new ResetCommand(connection, output));
+        subcommands.put("backup", () -> new BackupCommand(connection, output));
+        subcommands.put("options", () -> new OptionsCommand(connection, output));
+        subcommands.put("locks", () -> new LocksCommand(connection, output));
+        subcommands.put("leases", () -> new LeasesCommand(connection, output));
+        subcommands.put("map", () -> new MapCommand(connection, output));
+        subcommands.put("latches", () -> new LatchesCommand(connection, output));
+        subcommands.put("atomic-longs", () -> new AtomicLongsCommand(connection, output));
+        subcommands.put("witness", () -> new WitnessCommand(environment, output));
+        subcommands.put("storage", Main::storage);
+
+        CommandLine line = new CommandLine(new LockstepCommand(connection, output));
+        if (subcommands.containsKey(words[0]) || line.getSubcommands().containsKey(words[0])) {
+            subcommands.keySet().retainAll(List.of(words[0]));
+        }
+        subcommands.forEach((name, subcommand) -> line.addSubcommand(name, subcommand.get()));
+        return line;
+    }
+
+    private static CommandLine storage() {
         CommandLine storage =
                 dev.lockstep.raft.storage.tools.Main.commandLine().setCommandName("storage");
         storage.getCommandSpec().removeSubcommand("help"); // it cannot inherit --help
+        return storage;
+    }
+
+    private static CommandLine commandLine(
+            Map<String, String> environment, Output output, String[] words) {
         CommandLine line =
-                new CommandLine(new LockstepCommand(connection, output))
-                        .addSubcommand(new StatusCommand(connection, output))
-                        .addSubcommand(new DoctorCommand(connection, output))
-                        .addSubcommand(new ResourcesCommand(connection, output))
-                        .addSubcommand(new MembersCommand(connection, output))
-                        .addSubcommand(new ShardsCommand(connection, output))
-                        .addSubcommand(new ResetCommand(connection, output))
-                        .addSubcommand(new BackupCommand(connection, output))
-                        .addSubcommand(new OptionsCommand(connection, output))
-                        .addSubcommand(new LocksCommand(connection, output))
-                        .addSubcommand(new LeasesCommand(connection, output))
-                        .addSubcommand(new MapCommand(connection, output))
-                        .addSubcommand(new LatchesCommand(connection, output))
-                        .addSubcommand(new AtomicLongsCommand(connection, output))
-                        .addSubcommand(new WitnessCommand(environment, output))
-                        .addSubcommand(storage)
+                commands(environment, output, words)
                         .registerConverter(NodeId.class, converter(NodeId::of))
                         .registerConverter(GroupId.class, converter(GroupId::of))
                         .registerConverter(Duration.class, converter(Connection::duration));
@@ -162,7 +185,12 @@ public final class Main {
                                 CommandException.describe(e)));
         line.setExecutionStrategy(
                 parsed ->
-                        output.json && parsed.asCommandLineList().contains(storage)
+                        output.json
+                                        && parsed.hasSubcommand()
+                                        && parsed.subcommand()
+                                                .commandSpec()
+                                                .name()
+                                                .equals("storage")
                                 ? output.fail(
                                         Exit.USAGE, "storage commands print text only; omit --json")
                                 : new CommandLine.RunLast().execute(parsed));

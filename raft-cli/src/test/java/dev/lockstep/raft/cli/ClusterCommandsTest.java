@@ -307,7 +307,7 @@ class ClusterCommandsTest {
     }
 
     private Run run(String words, Object... more) {
-        return Run.of(environment, "--timeout 60s " + words, more);
+        return Run.of(environment, words.replaceFirst(" |$", " --timeout 60s$0"), more);
     }
 
     private void startThree(String... groups) throws IOException {
