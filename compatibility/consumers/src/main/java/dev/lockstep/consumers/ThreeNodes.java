@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
@@ -103,16 +104,25 @@ final class ThreeNodes implements AutoCloseable {
         return future.get(30, TimeUnit.SECONDS);
     }
 
-    static String[] freePeers() throws IOException {
-        InetAddress loopback = InetAddress.getLoopbackAddress();
-        try (var first = new ServerSocket(0, 1, loopback);
-                var second = new ServerSocket(0, 1, loopback);
-                var third = new ServerSocket(0, 1, loopback)) {
-            return new String[] {
-                "n1=127.0.0.1:" + first.getLocalPort(),
-                "n2=127.0.0.1:" + second.getLocalPort(),
-                "n3=127.0.0.1:" + third.getLocalPort()
-            };
+    /** Chooses ports below the ephemeral range, which no outgoing connection can take. */
+    static String[] freePeers() {
+        int[] ports =
+                ThreadLocalRandom.current()
+                        .ints(10_000, 20_000)
+                        .distinct()
+                        .filter(ThreeNodes::isFree)
+                        .limit(3)
+                        .toArray();
+        return new String[] {
+            "n1=127.0.0.1:" + ports[0], "n2=127.0.0.1:" + ports[1], "n3=127.0.0.1:" + ports[2]
+        };
+    }
+
+    private static boolean isFree(int port) {
+        try (var probe = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+            return probe.isBound();
+        } catch (IOException e) {
+            return false;
         }
     }
 

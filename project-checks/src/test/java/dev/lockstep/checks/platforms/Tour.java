@@ -1,5 +1,6 @@
 package dev.lockstep.checks.platforms;
 
+import dev.lockstep.examples.kv.demo.FreePorts;
 import dev.lockstep.raft.backup.ScheduledBackups;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
@@ -18,7 +19,6 @@ import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -118,15 +118,12 @@ public final class Tour {
     }
 
     private void startCluster() throws Exception {
-        List<ServerSocket> reserved = new ArrayList<>();
-        for (String node : NODES) {
-            ServerSocket socket = new ServerSocket(0);
-            reserved.add(socket);
-            peers.add(node + "=127.0.0.1:" + socket.getLocalPort());
-        }
+        List<Integer> ports = FreePorts.find(NODES.size());
         for (int i = 0; i < NODES.size(); i++) {
-            reserved.get(i).close();
-            start(NODES.get(i));
+            peers.add(NODES.get(i) + "=127.0.0.1:" + ports.get(i));
+        }
+        for (String node : NODES) {
+            start(node);
         }
         write(10);
         checkCounts();
@@ -329,9 +326,7 @@ public final class Tour {
 
     private static RaftHost.Builder alone(String cluster, String node, Path data)
             throws IOException {
-        try (ServerSocket socket = new ServerSocket(0)) {
-            return builder(cluster, node, data).peers(node + "=127.0.0.1:" + socket.getLocalPort());
-        }
+        return builder(cluster, node, data).peers(node + "=127.0.0.1:" + FreePorts.find(1).get(0));
     }
 
     private static RaftHost.Builder builder(String cluster, String node, Path data) {
