@@ -15,11 +15,6 @@
     <name>Lockstep Raft shards</name>
     <description>A fixed number of groups on a changing set of hosts, called by key.</description>
 
-    <properties>
-        <!-- The tests are short: starting more JVMs would cost more than it saves. -->
-        <lockstep.forks>1</lockstep.forks>
-    </properties>
-
     <dependencies>
         <dependency>
             <groupId>dev.lockstep</groupId>
@@ -27,22 +22,7 @@
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
-            <artifactId>raft-client</artifactId>
-            <scope>test</scope>
-        </dependency>
-        <dependency>
-            <groupId>dev.lockstep</groupId>
-            <artifactId>raft-storage-tools</artifactId>
-            <scope>test</scope>
-        </dependency>
-        <dependency>
-            <groupId>dev.lockstep</groupId>
             <artifactId>raft-testkit</artifactId>
-            <scope>test</scope>
-        </dependency>
-        <dependency>
-            <groupId>dev.lockstep</groupId>
-            <artifactId>raft-rocksdb</artifactId>
             <scope>test</scope>
         </dependency>
     </dependencies>

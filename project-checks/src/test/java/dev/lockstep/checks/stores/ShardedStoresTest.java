@@ -1,4 +1,4 @@
-package dev.lockstep.raft.shards;
+package dev.lockstep.checks.stores;
 
 import static dev.lockstep.raft.shards.SimulatedHosts.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -17,6 +17,10 @@ import dev.lockstep.raft.rocksdb.RocksStateMachine;
 import dev.lockstep.raft.rocksdb.Row;
 import dev.lockstep.raft.rocksdb.Table;
 import dev.lockstep.raft.rocksdb.Transaction;
+import dev.lockstep.raft.shards.ShardClient;
+import dev.lockstep.raft.shards.ShardSession;
+import dev.lockstep.raft.shards.Shards;
+import dev.lockstep.raft.shards.TypedShards;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.storage.tools.Main;
 import dev.lockstep.raft.testkit.cluster.HeldPorts;
@@ -38,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs RocksDB shards on real threads and sockets, with a remote client and the storage tool. */
 @Tag("slow")
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-class RealHostsTest {
+class ShardedStoresTest {
     private static final Codec<String> TEXT = Codec.of(Payload::of, Payload::asString);
     private static final Codecs<String, String, Long> CODECS =
             new Codecs<>(TEXT, TEXT, Codec.of(Payload::of, Payload::asLong));
