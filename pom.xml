@@ -117,8 +117,8 @@
 
         <!-- True where the environment says CI=true; tests read the system property of the same name. -->
         <lockstep.ci>false</lockstep.ci>
-        <!-- JVMs that run test classes at the same time. Many tests wait more than they work. -->
-        <lockstep.forks>4</lockstep.forks>
+        <!-- JVMs that run test classes at the same time. Each loads and compiles the same classes again. -->
+        <lockstep.forks>1</lockstep.forks>
         <!-- True with -Plong; tests read the system property of the same name. -->
         <lockstep.long>false</lockstep.long>
         <!-- JUnit tags: "slow" tests run with CI=true or -Plong, "long" tests with -Plong only. -->
@@ -394,6 +394,8 @@
                             <lockstep.ci>${lockstep.ci}</lockstep.ci>
                             <lockstep.long>${lockstep.long}</lockstep.long>
                             <logback.configurationFile>${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</logback.configurationFile>
+                            <!-- Netty encrypts each TLS key in memory, by default with 10,000 iterations. -->
+                            <keystore.pkcs12.keyPbeIterationCount>1</keystore.pkcs12.keyPbeIterationCount>
                         </systemPropertyVariables>
                     </configuration>
                 </plugin>
@@ -785,7 +787,6 @@
                 <lockstep.long>true</lockstep.long>
                 <excludedGroups/>
                 <argLine>-XX:+UseSerialGC</argLine>
-                <lockstep.forks>2</lockstep.forks>
             </properties>
         </profile>
         <profile>

@@ -15,11 +15,6 @@
     <name>Lockstep Raft admin endpoint</name>
     <description>A JSON API, health checks, metrics and a dashboard over HTTP.</description>
 
-    <properties>
-        <!-- The tests are short: starting more JVMs would cost more than it saves. -->
-        <lockstep.forks>1</lockstep.forks>
-    </properties>
-
     <dependencies>
         <dependency>
             <groupId>dev.lockstep</groupId>

@@ -16,8 +16,6 @@
     <description>The lockstep command, as one runnable jar.</description>
 
     <properties>
-        <!-- The tests are short: starting more JVMs would cost more than it saves. -->
-        <lockstep.forks>1</lockstep.forks>
         <build-helper-plugin.version>3.6.2</build-helper-plugin.version>
         <!-- The tests log through Logback. -->
         <maven.test.dependency.excludes>org.slf4j:slf4j-simple</maven.test.dependency.excludes>

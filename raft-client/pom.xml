@@ -15,11 +15,6 @@
     <name>Lockstep Raft client</name>
     <description>A remote client for processes that are not members, and the server for it.</description>
 
-    <properties>
-        <!-- The tests are short: starting more JVMs would cost more than it saves. -->
-        <lockstep.forks>1</lockstep.forks>
-    </properties>
-
     <dependencies>
         <dependency>
             <groupId>dev.lockstep</groupId>

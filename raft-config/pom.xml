@@ -15,11 +15,6 @@
     <name>Lockstep Raft configuration</name>
     <description>Builds a host from properties, a map or environment variables.</description>
 
-    <properties>
-        <!-- Starting more JVMs would cost more than it saves. -->
-        <lockstep.forks>1</lockstep.forks>
-    </properties>
-
     <dependencies>
         <dependency>
             <groupId>dev.lockstep</groupId>

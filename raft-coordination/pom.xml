@@ -15,11 +15,6 @@
     <name>Lockstep Raft coordination</name>
     <description>Leases, fenced locks, leader election, counters and a watched map.</description>
 
-    <properties>
-        <!-- The tests are short: starting more JVMs would cost more than it saves. -->
-        <lockstep.forks>1</lockstep.forks>
-    </properties>
-
     <dependencies>
         <dependency>
             <groupId>dev.lockstep</groupId>

@@ -15,6 +15,11 @@
     <name>Lockstep Raft core</name>
     <description>The Raft protocol as a pure state machine, the runtime that drives it, and the API that an application touches.</description>
 
+    <properties>
+        <!-- No other module can be built meanwhile. -->
+        <lockstep.forks>3</lockstep.forks>
+    </properties>
+
     <dependencies>
         <dependency>
             <groupId>org.slf4j</groupId>

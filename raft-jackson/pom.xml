@@ -16,8 +16,6 @@
     <description>Codecs and snapshots for state machines that are written with records.</description>
 
     <properties>
-        <!-- The tests are short: starting more JVMs would cost more than it saves. -->
-        <lockstep.forks>1</lockstep.forks>
         <!-- Jackson 2, which Spring Boot 3.5 and 4 both manage. Jackson 3 shares its annotations. -->
         <jackson-core.version>2.21.4</jackson-core.version>
         <jackson-annotations.version>2.21</jackson-annotations.version>

@@ -15,11 +15,6 @@
     <name>Lockstep Raft state machines on RocksDB</name>
     <description>State machines whose state is larger than the heap.</description>
 
-    <properties>
-        <!-- The tests are short: starting more JVMs would cost more than it saves. -->
-        <lockstep.forks>1</lockstep.forks>
-    </properties>
-
     <dependencies>
         <dependency>
             <groupId>dev.lockstep</groupId>

@@ -16,8 +16,6 @@
     <description>Runs a host or a client in a Spring Boot application.</description>
 
     <properties>
-        <!-- The tests are short: starting more JVMs would cost more than it saves. -->
-        <lockstep.forks>1</lockstep.forks>
         <jackson-annotations.version>2.21</jackson-annotations.version>
     </properties>
 

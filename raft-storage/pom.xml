@@ -15,6 +15,11 @@
     <name>Lockstep Raft storage</name>
     <description>The write-ahead log that all groups of a host share, with its recovery and identity file.</description>
 
+    <properties>
+        <!-- No other module can be built meanwhile. -->
+        <lockstep.forks>2</lockstep.forks>
+    </properties>
+
     <dependencies>
         <dependency>
             <groupId>dev.lockstep</groupId>

@@ -100,19 +100,6 @@
 
     <profiles>
         <profile>
-            <id>ci</id>
-            <activation>
-                <property>
-                    <name>env.CI</name>
-                    <value>true</value>
-                </property>
-            </activation>
-            <properties>
-                <!-- Hundreds of seeds run long enough to gain from the optimizing compiler. -->
-                <argLine>-XX:+UseSerialGC</argLine>
-            </properties>
-        </profile>
-        <profile>
             <id>test-fixtures</id>
             <activation>
                 <property>

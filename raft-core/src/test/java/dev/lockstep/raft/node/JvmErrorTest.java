@@ -144,7 +144,7 @@ class JvmErrorTest {
                             () -> host.open("other", new SumMachine()),
                             () -> host.group("other").close());
             for (Runnable call : calls) {
-                Thread caller = new Thread(null, () -> atEveryDepth(call), "caller", 256 << 10);
+                Thread caller = new Thread(null, () -> atEveryDepth(call), "caller", 192 << 10);
                 caller.start();
                 caller.join();
                 assertThat(failureOf(group.propose(ONE))).isNull();

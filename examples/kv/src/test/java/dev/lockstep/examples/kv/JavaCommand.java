@@ -11,6 +11,8 @@ public final class JavaCommand {
         return new String[] {
             java,
             "-XX:TieredStopAtLevel=1", // the processes are short-lived
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:-BytecodeVerificationRemote",
             "-cp",
             System.getProperty("java.class.path"),
             main.getName()

@@ -46,6 +46,8 @@ final class Instance {
                                 "-Xmx256m",
                                 "-XX:TieredStopAtLevel=1",
                                 "-XX:+UseSerialGC",
+                                "-XX:+UnlockDiagnosticVMOptions",
+                                "-XX:-BytecodeVerificationRemote", // the other consumers verify
                                 "-jar",
                                 PROJECT.resolve(release + "/target/shop.jar").toString(),
                                 "--lockstep.node=" + node,

@@ -70,7 +70,9 @@ class DemoIT {
     private Process start(String... options) throws IOException {
         List<String> command = new ArrayList<>(List.of(JavaCommand.of(Demo.class)));
         command.addAll(List.of(options));
-        return new ProcessBuilder(command).redirectError(directory.resolve("log").toFile()).start();
+        ProcessBuilder demo = new ProcessBuilder(command);
+        demo.environment().put("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1"); // for its servers
+        return demo.redirectError(directory.resolve("log").toFile()).start();
     }
 
     private String log() throws IOException {
