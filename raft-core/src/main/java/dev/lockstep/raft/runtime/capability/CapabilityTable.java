@@ -13,6 +13,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BiPredicate;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +40,8 @@ public final class CapabilityTable implements MemberReleases {
     /** Starts the key of an exported observation; the node follows. */
     private static final String OBSERVED = "lockstep.observed.";
 
+    private static final Pattern STAMP = Pattern.compile("[0-9]{1,18}");
+
     private final NodeId self;
     private final Map<NodeId, HostCapabilities> connected = new ConcurrentSkipListMap<>();
     private final Map<NodeId, Observation> observations = new ConcurrentSkipListMap<>();
@@ -51,18 +55,22 @@ public final class CapabilityTable implements MemberReleases {
         static final Comparator<Observation> OLDEST_FIRST =
                 Comparator.comparingLong(Observation::stamp);
 
-        static @Nullable Observation parse(String key, String text) {
+        /** Returns null if the attribute is malformed or not wanted. Most repeat what is known. */
+        static @Nullable Observation parse(
+                String key, String text, BiPredicate<NodeId, Long> isWanted) {
             int space = text.indexOf(' ');
             if (!isObservation(key)
                     || space < 0
-                    || !text.substring(0, space).matches("[0-9]{1,18}")) {
+                    || !STAMP.matcher(text.substring(0, space)).matches()) {
                 return null;
             }
             try {
-                return new Observation(
-                        NodeId.of(key.substring(OBSERVED.length())),
-                        Long.parseLong(text.substring(0, space)),
-                        HostCapabilities.parse(text.substring(space)));
+                NodeId node = NodeId.of(key.substring(OBSERVED.length()));
+                long stamp = Long.parseLong(text.substring(0, space));
+                return isWanted.test(node, stamp)
+                        ? new Observation(
+                                node, stamp, HostCapabilities.parse(text.substring(space)))
+                        : null;
             } catch (IllegalArgumentException e) {
                 return null; // an older host lets its application advertise any key
             }
@@ -137,18 +145,22 @@ public final class CapabilityTable implements MemberReleases {
     boolean merge(Map<String, String> attributes) {
         boolean changed = false;
         for (Map.Entry<String, String> each : attributes.entrySet()) {
-            Observation theirs = Observation.parse(each.getKey(), each.getValue());
+            Observation theirs = Observation.parse(each.getKey(), each.getValue(), this::isNewer);
             changed |= theirs != null && accept(theirs);
         }
         return changed;
     }
 
+    private boolean isNewer(NodeId node, long stamp) {
+        Observation known = observations.get(node);
+        return !node.equals(self) && (known == null || known.stamp() < stamp);
+    }
+
     private boolean accept(Observation next) {
-        Observation known = observations.get(next.node());
-        if (next.node().equals(self) || (known != null && known.stamp() >= next.stamp())) {
+        if (!isNewer(next.node(), next.stamp())) {
             return false;
         }
-        observations.put(next.node(), next);
+        Observation known = observations.put(next.node(), next);
         changed(next.node());
         if (known == null && observations.size() > MAX_HOSTS) {
             observations.values().stream()
@@ -180,7 +192,7 @@ public final class CapabilityTable implements MemberReleases {
             String text = each.stamp() + " " + all.withSchemas("").text();
             chars += key.length() + text.length();
             schemaChars += all.schemas().length();
-            if (schemaChars <= MAX_EXPORTED_CHARS) {
+            if (!all.schemas().isEmpty() && schemaChars <= MAX_EXPORTED_CHARS) {
                 text = each.stamp() + " " + all.text();
             }
             if (chars <= MAX_EXPORTED_CHARS) {
