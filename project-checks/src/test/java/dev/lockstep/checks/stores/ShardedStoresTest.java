@@ -1,6 +1,5 @@
 package dev.lockstep.checks.stores;
 
-import static dev.lockstep.raft.shards.SimulatedHosts.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -164,6 +163,10 @@ class ShardedStoresTest {
 
     private RaftClient client(String cluster, String seed) {
         return RaftClient.builder().cluster(cluster).seeds(servers.get(seed).address()).build();
+    }
+
+    private static List<String> nodes(int first, int last) {
+        return IntStream.rangeClosed(first, last).mapToObj(i -> "n" + i).toList();
     }
 
     private void stopAll() throws IOException {
