@@ -342,7 +342,6 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
-    @Tag("slow")
     void garbageOrSilenceInATlsHandshakeDoesNotAffectOtherPeers() throws Exception {
         NettyOptions brief = TestNet.FAST.with().handshakeTimeout(Duration.ofMillis(500)).build();
         TestHost n1 = start("n1", authority.issue("n1"));
