@@ -124,7 +124,7 @@
         <!-- JUnit tags: "slow" tests run with CI=true or -Plong, "long" tests with -Plong only. -->
         <excludedGroups>slow,long</excludedGroups>
         <!-- Most test JVMs end before the optimizing compiler has paid for itself, and verifying slows their start. -->
-        <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</argLine>
+        <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</argLine>
         <!-- Test output goes to target/*-reports; the console shows failures and totals. -->
         <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
         <!-- The checks profile turns it on. -->

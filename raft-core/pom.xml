@@ -17,7 +17,7 @@
 
     <properties>
         <!-- No other module can be built meanwhile. -->
-        <lockstep.forks>3</lockstep.forks>
+        <lockstep.forks>4</lockstep.forks>
     </properties>
 
     <dependencies>

@@ -104,7 +104,8 @@ class RoundTripPropertyTest {
 
     @Test
     void valuesAroundEveryLimitAreRead() {
-        for (long seed = 0; seed < 150; seed++) {
+        int seeds = Boolean.getBoolean("lockstep.ci") ? 150 : 30;
+        for (long seed = 0; seed < seeds; seed++) {
             Random random = new Random(seed * 0x9E3779B97F4A7C15L);
             Numbers numbers =
                     new Numbers(
