@@ -151,7 +151,9 @@ public final class Main {
         subcommands.put("storage", Main::storage);
 
         CommandLine line = new CommandLine(new LockstepCommand(connection, output));
-        if (subcommands.containsKey(words[0]) || line.getSubcommands().containsKey(words[0])) {
+        boolean isKnown =
+                subcommands.containsKey(words[0]) || line.getSubcommands().containsKey(words[0]);
+        if (isKnown && !words[0].equals("completion")) { // that script lists every subcommand
             subcommands.keySet().retainAll(List.of(words[0]));
         }
         subcommands.forEach((name, subcommand) -> line.addSubcommand(name, subcommand.get()));
