@@ -2,6 +2,7 @@ package dev.lockstep.checks.platforms;
 
 import dev.lockstep.examples.kv.demo.FreePorts;
 import dev.lockstep.raft.backup.ScheduledBackups;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.Backup;
@@ -295,9 +296,12 @@ public final class Tour {
     }
 
     private void stop(String node) throws IOException {
-        Object fault = group(node).status().lastFault();
+        Fault fault = group(node).status().lastFault();
         hosts.remove(node).close();
-        check(fault == null, node + " had a fault: " + fault);
+        // The hosts start in turn, so on a slow machine the first ones rightly warn that they wait.
+        check(
+                fault == null || fault.code() == Fault.Code.FOUNDING_WAITS,
+                node + " had a fault: " + fault);
     }
 
     private RaftGroup group(String node) {
