@@ -244,7 +244,7 @@ public final class RaftCore {
         } else if (event instanceof Event.Transfer transfer) {
             roles.current().onTransfer(transfer.id(), transfer.target());
         } else if (event instanceof Event.ChangeMembership change) {
-            roles.current().onChangeMembership(change.id(), change.change());
+            roles.current().onChangeMembership(change);
         } else if (event instanceof Event.Applying) {
             state.health.machine.progressed(state.env.now());
         } else if (event instanceof Event.Loaded loaded) {

@@ -143,8 +143,17 @@ public sealed interface Event {
      */
     record Transfer(long id, @Nullable NodeId target) implements Event {}
 
-    /** A client requests a membership change, which only a leader accepts. */
-    record ChangeMembership(long id, MembershipChange change) implements Event {}
+    /**
+     * A client requests a membership change, which only a leader accepts.
+     *
+     * @param maxWaitNanos how long after its first request a promotion may still wait for the
+     *     learner's comparison
+     */
+    record ChangeMembership(long id, MembershipChange change, long maxWaitNanos) implements Event {
+        public ChangeMembership(long id, MembershipChange change) {
+            this(id, change, Long.MAX_VALUE);
+        }
+    }
 
     /** The persist that carried this token, and all before it, are durable. */
     record Persisted(PersistToken token) implements Event {}

@@ -54,6 +54,13 @@ public final class Learners {
         return reasonToWait(learner);
     }
 
+    /** Returns the same, for a requester that can wait only so long for a comparison. */
+    @Nullable PromotionWait request(ReplicaId learner, long maxWaitNanos) {
+        PromotionWait reason = request(learner);
+        PromotionGate gate = gateOf(learner);
+        return gate != null && gate.isComparisonOverdue(maxWaitNanos) ? null : reason;
+    }
+
     public void onReport(ReplicaId from, long index) {
         gates.forEach(gate -> gate.onReport(from, index));
     }

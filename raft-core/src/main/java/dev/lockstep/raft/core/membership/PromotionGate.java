@@ -38,6 +38,7 @@ final class PromotionGate {
     private final Reconfiguration.Leadership leader;
     private final CatchUp catchUp;
     private boolean isWanted;
+    private long wantedNanos;
     private long reportedIndex;
 
     /** How long the leader's log has been too full for a comparison. */
@@ -89,6 +90,20 @@ final class PromotionGate {
                 : null;
     }
 
+    /**
+     * Returns whether only the comparison delays a promotion that was first requested so long ago,
+     * and has shown no difference yet.
+     */
+    boolean isComparisonOverdue(long maxWaitNanos) {
+        return wantedNanos >= maxWaitNanos
+                && reasonToWait() == PromotionWait.COMPARING
+                && standingSoFar() != Standing.DIFFERS;
+    }
+
+    private Standing standingSoFar() {
+        return leader.comparison().standingSoFar(learner.replica, evidence.afterIndex);
+    }
+
     /** Records a request to promote the learner. A mere read replica causes no comparisons. */
     void onWanted() {
         isWanted = true;
@@ -100,6 +115,7 @@ final class PromotionGate {
         if (!isWanted) {
             return;
         }
+        wantedNanos += env.heartbeatNanos();
         if (reasonToWait() == PromotionWait.COMPARING) {
             review(); // a voter may have failed meanwhile
         }
@@ -117,7 +133,7 @@ final class PromotionGate {
         evidence.waitedNanos += env.heartbeatNanos();
         long waited = evidence.waitedNanos;
         long quiet = waited - evidence.askedAtNanos;
-        Standing soFar = leader.comparison().standingSoFar(learner.replica, evidence.afterIndex);
+        Standing soFar = standingSoFar();
         evidence.undecidedNanos += soFar == Standing.PENDING ? 0 : env.heartbeatNanos();
         if (evidence.undecidedNanos > VOTER_TIMEOUTS * timeout || waited > MAX_TIMEOUTS * timeout) {
             evidence.result = soFar == Standing.DIFFERS ? soFar : Standing.UNCOMPARED;

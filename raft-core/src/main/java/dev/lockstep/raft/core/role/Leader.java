@@ -39,7 +39,6 @@ import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Fault;
-import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PromotionWait;
@@ -180,7 +179,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
             if (event instanceof Event.Transfer asked) {
                 super.onTransfer(asked.id(), asked.target());
             } else if (event instanceof Event.ChangeMembership asked) {
-                super.onChangeMembership(asked.id(), asked.change());
+                super.onChangeMembership(asked);
             }
         }
     }
@@ -436,9 +435,9 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     }
 
     @Override
-    public void onChangeMembership(long id, MembershipChange change) {
-        if (!quiescence.postpones(new Event.ChangeMembership(id, change))) {
-            reconfiguration.change(id, change);
+    public void onChangeMembership(Event.ChangeMembership request) {
+        if (!quiescence.postpones(request)) {
+            reconfiguration.change(request.id(), request.change(), request.maxWaitNanos());
         }
     }
 
@@ -448,7 +447,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
             if (event instanceof Event.Transfer asked) {
                 onTransfer(asked.id(), asked.target());
             } else if (event instanceof Event.ChangeMembership asked) {
-                onChangeMembership(asked.id(), asked.change());
+                onChangeMembership(asked);
             }
         }
     }

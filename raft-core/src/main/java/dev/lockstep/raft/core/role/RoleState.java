@@ -12,7 +12,6 @@ import dev.lockstep.raft.message.ReachProbe;
 import dev.lockstep.raft.message.StateReport;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.LogPosition;
-import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
@@ -101,8 +100,8 @@ public abstract sealed class RoleState
         state.outbox.add(new Effect.TransferAborted(id, notLeading()));
     }
 
-    public void onChangeMembership(long id, MembershipChange change) {
-        state.outbox.add(new Effect.ChangeRefused(id, notLeading(), true));
+    public void onChangeMembership(Event.ChangeMembership request) {
+        state.outbox.add(new Effect.ChangeRefused(request.id(), notLeading(), true));
     }
 
     /** Replies to a bootstrap query, and records a non-member that belongs to the same group. */

@@ -178,8 +178,14 @@ public final class AdminCoordinator {
      * that only one replica is responsible for it when the leader changes.
      *
      * @param ticket the requester and its request ID
+     * @param outlastsComparison whether the requester waits for a learner's comparison beyond its
+     *     deadline. Otherwise the comparison gets half of the time, and the commit the rest
      */
-    public void changeFor(Ticket ticket, ReplyCompletion requester, MembershipChange change) {
+    public void changeFor(
+            Ticket ticket,
+            ReplyCompletion requester,
+            MembershipChange change,
+            boolean outlastsComparison) {
         long id = replica.nextId();
         if (requests().requested.isKnown(ticket, requester)) {
             return;
@@ -190,8 +196,11 @@ public final class AdminCoordinator {
         }
         Waiter<Configuration> waiter = requests().requested.add(ticket, id, requester);
         changes().add(id, change, waiter, loop.clock().nanoTime());
-        submit(id, new HashSet<>(List.of(Objects.requireNonNull(ticket.origin()))));
         long timeoutNanos = replica.options().proposalTimeout().toNanos();
+        if (!outlastsComparison) {
+            Objects.requireNonNull(changes().get(id)).maxWaitNanos = timeoutNanos / 2;
+        }
+        submit(id, new HashSet<>(List.of(Objects.requireNonNull(ticket.origin()))));
         long limitNanos = timeoutNanos - timeoutNanos / REPLY_MARGIN_DIVISOR;
         loop.after(limitNanos, () -> changes().abandon(id, "the deadline passed"));
     }
@@ -233,7 +242,8 @@ public final class AdminCoordinator {
         }
         if (silent.isEmpty()) {
             pending.local = true;
-            replica.step(new Event.ChangeMembership(id, pending.request.change()));
+            replica.step(
+                    new Event.ChangeMembership(id, pending.request.change(), pending.maxWaitNanos));
             return;
         }
         changes().postponed(id, "the new replica on " + silent + " has not responded");

@@ -281,6 +281,11 @@ public final class ReplicaComparison {
         return standing;
     }
 
+    /** Returns whether a peer's promotions wait for a comparison, as they do from version 0.7. */
+    public boolean isAwaitedBy(ReplicaId peer) {
+        return releases.isKnown(peer.node()) && !releases.lacksUrgentWhole(peer.node());
+    }
+
     private boolean hasEarlierVersion() {
         Configuration members = context.view().configuration();
         return members == null

@@ -52,7 +52,11 @@ record ReplicaResponder(
     @Override
     public void handle(ReplicaId from, PeerRequest.Change request) {
         ReplyCompletion reply = replies.to(from, request.id());
-        admin.coordinator.changeFor(new Ticket(from, request.id()), reply, request.change());
+        admin.coordinator.changeFor(
+                new Ticket(from, request.id()),
+                reply,
+                request.change(),
+                comparison.isAwaitedBy(from));
     }
 
     @Override

@@ -406,6 +406,38 @@ class PromotionSimulationTest {
         assertThat(first.members().membership().learners()).hasSize(1);
     }
 
+    /** An earlier version fails the call at its deadline, so the leader must decide before that. */
+    @ParameterizedTest
+    @CsvSource({"35000, false, 6000", "2000, false, 2800", "2000, true, 2800"})
+    void promotionFromAnEarlierVersionEndsBeforeItsTimeout(
+            long cost, boolean isFaulty, long millis) {
+        SimulatedHosts hosts = new SimulatedHosts();
+        sleeper = hosts.sleeper();
+        Consumer<RaftHost.Builder> settings =
+                builder ->
+                        builder.peers("n1=n1:1", "n2=n2:1", "n3=n3:1", "n4=n4:1").options(OPTIONS);
+        RaftGroup leader = hosts.start("n1", new Counter(), settings);
+        hosts.start("n3", new Counter(), settings);
+        hashMillis = cost;
+        Counter newcomer = new Counter();
+        newcomer.count = isFaulty ? 7 : 0;
+        hosts.start("n4", newcomer, settings);
+        hashMillis = 0;
+        hosts.dropAttributes();
+        RaftGroup caller = hosts.start("n2", new Counter(), settings);
+        hosts.await(leader.propose(ONE));
+        hosts.lead("n1");
+        hosts.await(caller.changeMembers(MembershipChange.builder().addLearner("n4").build()));
+
+        var promotion = caller.changeMembers(MembershipChange.builder().promote("n4").build());
+        hosts.pass(millis);
+
+        assertThat(promotion.isDone() && !promotion.isCompletedExceptionally())
+                .isEqualTo(!isFaulty);
+        hosts.pass(20_000);
+        assertThat(leader.members().membership().learners()).hasSize(isFaulty ? 1 : 0);
+    }
+
     static IntStream seeds() {
         return IntStream.rangeClosed(1, Boolean.getBoolean("lockstep.long") ? 300 : 24);
     }
