@@ -75,6 +75,11 @@
             </exclusions>
         </dependency>
         <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-testkit</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
             <groupId>redis.clients</groupId>
             <artifactId>jedis</artifactId>
             <scope>test</scope>

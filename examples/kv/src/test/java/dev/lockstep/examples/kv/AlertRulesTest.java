@@ -2,7 +2,6 @@ package dev.lockstep.examples.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.examples.kv.demo.FreePorts;
 import dev.lockstep.examples.kv.store.KvStore;
 import dev.lockstep.raft.admin.AdminServer;
 import dev.lockstep.raft.model.Fault;
@@ -57,7 +56,7 @@ class AlertRulesTest {
     private String scrape() throws Exception {
         NettyTransport transport =
                 NettyTransport.tls(new KeytoolCertificates(directory).issue("n1"));
-        PeerAddress address = PeerAddress.parse("n1=127.0.0.1:" + FreePorts.find(1).get(0));
+        PeerAddress address = PeerAddress.parse("n1=127.0.0.1:" + TestPorts.reserve(1).get(0));
         AdminServer admin = AdminServer.builder().build();
         List<RaftMetrics> receivers = admin.metrics(NodeId.of("n1"));
         try (RaftHost host =

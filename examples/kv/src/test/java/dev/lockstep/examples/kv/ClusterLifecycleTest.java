@@ -3,7 +3,6 @@ package dev.lockstep.examples.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.lockstep.examples.kv.demo.FreePorts;
 import dev.lockstep.examples.kv.demo.RespClient;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.NodeId;
@@ -38,7 +37,7 @@ class ClusterLifecycleTest {
     @BeforeEach
     void startThree() throws IOException {
         int number = 1;
-        for (int port : FreePorts.find(4)) {
+        for (int port : TestPorts.reserve(4)) {
             peers.add(PeerAddress.parse("n" + number++ + "=127.0.0.1:" + port));
         }
         for (NodeId founder : FOUNDERS) {

@@ -3,7 +3,6 @@ package dev.lockstep.examples.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.lockstep.examples.kv.demo.FreePorts;
 import dev.lockstep.examples.kv.demo.RespClient;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.NodeId;
@@ -84,7 +83,7 @@ class KvNodeHttpTest {
     @Test
     @Tag("slow")
     void nodeReportsReadinessAndMetrics() throws Exception {
-        List<Integer> ports = FreePorts.find(2);
+        List<Integer> ports = TestPorts.reserve(2);
         List<PeerAddress> peers =
                 List.of(
                         PeerAddress.parse("n1=127.0.0.1:" + ports.get(0)),
@@ -114,7 +113,7 @@ class KvNodeHttpTest {
     /** A host without groups is ready, and a node without its group isn't. */
     @Test
     void nodeIsNotReadyBeforeItsGroupOpens() throws Exception {
-        List<Integer> ports = FreePorts.find(2);
+        List<Integer> ports = TestPorts.reserve(2);
         int http = ports.get(1);
         AtomicReference<String> seen = new AtomicReference<>("");
         List<NodeId> founders = // read just before the group opens

@@ -3,7 +3,6 @@ package dev.lockstep.examples.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.lockstep.examples.kv.demo.FreePorts;
 import dev.lockstep.examples.kv.demo.RespClient;
 import dev.lockstep.examples.kv.store.Reply;
 import dev.lockstep.raft.model.ClusterId;
@@ -41,7 +40,7 @@ class KvNodeTlsTest {
 
     @BeforeEach
     void prepare() throws Exception {
-        List<Integer> ports = FreePorts.find(2);
+        List<Integer> ports = TestPorts.reserve(2);
         peers =
                 List.of(
                         PeerAddress.parse("n1=127.0.0.1:" + ports.get(0)),
@@ -107,7 +106,7 @@ class KvNodeTlsTest {
     void unlistedNodeIsRefusedDespiteATrustedCertificate() throws Exception {
         TlsOptions ofThree = certificates.issue("n3"); // issued first, so that the others trust it
         List<PeerAddress> known = new ArrayList<>(peers);
-        known.add(PeerAddress.parse("n3=127.0.0.1:" + FreePorts.find(1).get(0)));
+        known.add(PeerAddress.parse("n3=127.0.0.1:" + TestPorts.reserve(1).get(0)));
         try (KvNode one = start("n1", ofOne);
                 KvNode two = start("n2", ofTwo);
                 KvNode unlisted = start("n3", ofThree, known);

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.lockstep.examples.kv.demo.FreePorts;
 import dev.lockstep.examples.kv.demo.RespClient;
 import dev.lockstep.examples.kv.notification.EventClasses;
 import dev.lockstep.examples.kv.store.Reply;
@@ -46,7 +45,7 @@ class NotificationsTest {
 
     @BeforeEach
     void startCluster() throws IOException {
-        List<Integer> ports = FreePorts.find(2);
+        List<Integer> ports = TestPorts.reserve(2);
         peers =
                 List.of(
                         PeerAddress.parse("n1=127.0.0.1:" + ports.get(0)),

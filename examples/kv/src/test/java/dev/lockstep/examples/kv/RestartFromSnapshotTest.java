@@ -3,7 +3,6 @@ package dev.lockstep.examples.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.lockstep.examples.kv.demo.FreePorts;
 import dev.lockstep.examples.kv.demo.RespClient;
 import dev.lockstep.examples.kv.store.Reply;
 import dev.lockstep.raft.model.ClusterId;
@@ -42,7 +41,7 @@ class RestartFromSnapshotTest {
                         .snapshotBytes(256 << 10)
                         .keptLogBytes(0)
                         .build();
-        int port = FreePorts.find(1).get(0);
+        int port = TestPorts.reserve(1).get(0);
         return KvNode.start(
                 new KvNode.Config(
                         CLUSTER,

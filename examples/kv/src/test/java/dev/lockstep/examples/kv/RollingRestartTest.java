@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.lockstep.examples.kv.command.ClientSettings;
-import dev.lockstep.examples.kv.demo.FreePorts;
 import dev.lockstep.examples.kv.store.MemoryLimit;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.model.NodeId;
@@ -66,7 +65,7 @@ class RollingRestartTest {
     @Test
     void noIncrementIsLostRepeatedOrUnknown() throws Exception {
         createCertificate();
-        List<Integer> ports = FreePorts.find(2 * NODES.size());
+        List<Integer> ports = TestPorts.reserve(2 * NODES.size());
         for (int i = 0; i < NODES.size(); i++) {
             peers.add(NODES.get(i) + "=127.0.0.1:" + ports.get(2 * i));
             redisPorts.put(NODES.get(i), ports.get(2 * i + 1));

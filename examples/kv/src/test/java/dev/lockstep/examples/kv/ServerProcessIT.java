@@ -2,7 +2,6 @@ package dev.lockstep.examples.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.examples.kv.demo.FreePorts;
 import dev.lockstep.examples.kv.demo.RespClient;
 import dev.lockstep.examples.kv.store.Reply;
 import java.io.IOException;
@@ -30,7 +29,7 @@ class ServerProcessIT {
 
     @BeforeEach
     void findPorts() throws IOException {
-        List<Integer> ports = FreePorts.find(2);
+        List<Integer> ports = TestPorts.reserve(2);
         raftPort = ports.get(0);
         redisPort = ports.get(1);
     }

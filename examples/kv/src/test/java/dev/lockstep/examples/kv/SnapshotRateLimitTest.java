@@ -2,7 +2,6 @@ package dev.lockstep.examples.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.examples.kv.demo.FreePorts;
 import dev.lockstep.examples.kv.demo.RespClient;
 import dev.lockstep.examples.kv.store.Reply;
 import dev.lockstep.raft.model.ClusterId;
@@ -51,7 +50,7 @@ class SnapshotRateLimitTest {
     @Test
     void snapshotFetchIsRateLimitedWhileWritesCommit() throws Exception {
         peers =
-                FreePorts.find(3).stream()
+                TestPorts.reserve(3).stream()
                         .map(port -> PeerAddress.parse("p" + port + "=127.0.0.1:" + port))
                         .toList();
         try (KvNode founder = start(0, 0);

@@ -3,7 +3,6 @@ package dev.lockstep.examples.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.lockstep.examples.kv.demo.FreePorts;
 import dev.lockstep.examples.kv.demo.RespClient;
 import dev.lockstep.examples.kv.store.Reply;
 import java.io.IOException;
@@ -40,7 +39,7 @@ class WitnessProcessIT {
 
     @Test
     void keepsAcknowledgedWritesThroughTheLossOfEachNode() throws Exception {
-        ports = FreePorts.find(6);
+        ports = TestPorts.reserve(6);
         Files.writeString(
                 directory.resolve("kv.properties"),
                 """

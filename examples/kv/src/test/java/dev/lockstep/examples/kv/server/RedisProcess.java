@@ -3,7 +3,7 @@ package dev.lockstep.examples.kv.server;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.lockstep.examples.kv.demo.FreePorts;
+import dev.lockstep.examples.kv.TestPorts;
 import dev.lockstep.examples.kv.demo.RespClient;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,7 +23,7 @@ record RedisProcess(Process process, int port) implements AutoCloseable {
                 installed || "true".equals(System.getenv("CI")),
                 "redis-server 7.0 is not on the PATH");
         assertTrue(installed, "CI requires redis-server 7.0 on the PATH");
-        int port = FreePorts.find(1).get(0);
+        int port = TestPorts.reserve(1).get(0);
         Path log = directory.resolve("redis.log");
         Files.writeString(
                 directory.resolve("redis.conf"),
