@@ -34,7 +34,9 @@ class CrashPointTest {
         CrashDisk whole = new CrashDisk();
         workload(whole, new LogModel());
         for (long point = 1; point <= whole.operations(); point += 5) {
-            crashOnce(point, 2 + RANDOM_SURVIVALS); // a random choice that the next test omits
+            LogModel ledger = new LogModel();
+            int survival = 2 + RANDOM_SURVIVALS; // a random choice that the next test omits
+            recover(crashed(point, ledger), ledger, point, survival);
         }
     }
 
@@ -47,8 +49,10 @@ class CrashPointTest {
         assertThat(whole.list()).as("the workload rolls").hasSizeGreaterThan(6);
         int runs = 0;
         for (long point = 1; point <= points; point++) {
+            LogModel ledger = new LogModel();
+            CrashDisk disk = crashed(point, ledger);
             for (int survival = 0; survival < 2 + RANDOM_SURVIVALS; survival++) {
-                crashOnce(point, survival);
+                recover(disk, ledger.copy(), point, survival);
                 runs++;
             }
         }
@@ -118,9 +122,7 @@ class CrashPointTest {
         return disk.afterCrash(CrashDisk.Survival.random(random));
     }
 
-    private static void crashOnce(long point, int survival) throws IOException {
-        LogModel ledger = new LogModel();
-        CrashDisk disk = crashed(point, ledger);
+    private static void recover(CrashDisk disk, LogModel ledger, long point, int survival) {
         CrashDisk.Survival chosen =
                 switch (survival) {
                     case 0 -> CrashDisk.Survival.nothing();
