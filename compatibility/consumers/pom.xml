@@ -176,7 +176,7 @@
                         <!-- For Gradle: the address of Central, or of the mirror in the user's settings. -->
                         <consumer.repository>${project.remoteArtifactRepositories[0].url}</consumer.repository>
                     </properties>
-                    <mavenOpts>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Daether.connector.resumeDownloads=false</mavenOpts>
+                    <mavenOpts>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Daether.connector.resumeDownloads=false</mavenOpts>
                     <parallelThreads>2</parallelThreads>
                     <streamLogsOnFailures>true</streamLogsOnFailures>
                     <timeoutInSeconds>600</timeoutInSeconds>

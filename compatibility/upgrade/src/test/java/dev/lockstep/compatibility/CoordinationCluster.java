@@ -187,9 +187,9 @@ final class CoordinationCluster implements AutoCloseable {
 
     /** Runs this version's {@code lockstep} command and requires it to succeed. */
     void lockstep(String... arguments) {
-        List<String> words = new ArrayList<>(endpoints());
+        List<String> words = new ArrayList<>(List.of(arguments));
+        words.addAll(endpoints());
         words.add("--timeout=60s");
-        words.addAll(List.of(arguments));
         Version.lockstep(words);
     }
 

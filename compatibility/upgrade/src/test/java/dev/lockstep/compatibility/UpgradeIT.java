@@ -47,7 +47,7 @@ class UpgradeIT {
         var plan = new ScriptedCluster.Plan("--kept-log-bytes=0", "--segment-bytes=4194304");
         cluster = ScriptedCluster.start(directory, 3, plan, released::installOn);
         nodes = cluster.nodes();
-        load = cluster.startLoad();
+        load = cluster.startLoad(300); // leaves CPU time for the node that is starting
         load.awaitProgress(nodes, WRITES);
         snapshot(nodes);
         load.awaitProgress(nodes, WRITES);

@@ -63,7 +63,13 @@ record Version(List<Path> jars, boolean isMixed) {
     List<String> command(List<String> options, String main, Object... arguments) {
         List<String> words = new ArrayList<>();
         words.addAll(
-                List.of(JAVA, "-ea", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
+                List.of(
+                        JAVA,
+                        "-ea",
+                        "-Xmx256m",
+                        "-XX:+UseSerialGC",
+                        "-XX:MetaspaceSize=256m",
+                        "-XX:TieredStopAtLevel=1"));
         words.addAll(options);
         words.addAll(
                 List.of(

@@ -106,7 +106,7 @@ final class OperatedCluster implements AutoCloseable {
         StringWriter out = new StringWriter();
         StringWriter err = new StringWriter();
         String[] bounded =
-                Stream.concat(Stream.of("--timeout=60s"), Stream.of(arguments))
+                Stream.concat(Stream.of(arguments), Stream.of("--timeout=60s"))
                         .toArray(String[]::new);
         int exitCode = Main.run(environment(), new PrintWriter(out), new PrintWriter(err), bounded);
         String step = "$ lockstep " + String.join(" ", arguments) + "\n" + err + out;
@@ -179,7 +179,10 @@ final class OperatedCluster implements AutoCloseable {
             // Starting JVMs takes most of the time, and libfaketime and verification slow it down.
             command.addAll(
                     1,
-                    List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
+                    List.of(
+                            "-XX:MetaspaceSize=256m",
+                            "-XX:+UnlockDiagnosticVMOptions",
+                            "-XX:-BytecodeVerificationRemote"));
             command.addAll(0, List.of("env", "-u", "LD_PRELOAD"));
             return command;
         }

@@ -133,7 +133,7 @@ public final class ScriptedCluster implements AutoCloseable {
         return startLoad(RecordedLoad.OPERATIONS_PER_SECOND);
     }
 
-    RecordedLoad startLoad(int operationsPerSecond) throws IOException {
+    public RecordedLoad startLoad(int operationsPerSecond) throws IOException {
         return new RecordedLoad(backend, directory.resolve("history.ndjson"), operationsPerSecond);
     }
 

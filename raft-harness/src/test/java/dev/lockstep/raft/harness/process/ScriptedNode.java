@@ -191,6 +191,7 @@ public final class ScriptedNode {
                 List.of(
                         "-Xmx256m",
                         "-XX:+UseSerialGC",
+                        "-XX:MetaspaceSize=256m",
                         "-XX:TieredStopAtLevel=1", // the processes are short-lived
                         "-ea",
                         "-cp",

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 
 /** A load that never overwrites a key, so that any lost write shows. Each key is its own value. */
 final class UniqueWrites implements AutoCloseable {
-    private static final long PAUSE_MILLIS = 25;
+    private static final long PAUSE_MILLIS = 75;
     private static final long BACKOFF_MILLIS = 200;
     private static final int PROGRESS = 10;
 

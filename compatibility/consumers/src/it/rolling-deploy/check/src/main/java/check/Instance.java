@@ -46,6 +46,7 @@ final class Instance {
                                 "-Xmx256m",
                                 "-XX:TieredStopAtLevel=1",
                                 "-XX:+UseSerialGC",
+                                "-XX:MetaspaceSize=256m",
                                 "-XX:+UnlockDiagnosticVMOptions",
                                 "-XX:-BytecodeVerificationRemote", // the other consumers verify
                                 "-jar",

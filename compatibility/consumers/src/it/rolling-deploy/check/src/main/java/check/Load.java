@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class Load {
     /** Leaves CPU time for the instance that is starting. */
-    private static final long PAUSE_MILLIS = 50;
+    private static final long PAUSE_MILLIS = 125;
 
     private final LoadBalancer balancer;
     private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(5);
