@@ -622,6 +622,8 @@
                                 </annotationProcessorPaths>
                                 <compilerArgs combine.children="append">
                                     <arg>-XDcompilePolicy=simple</arg>
+                                    <!-- .ci/run provides this class. Without it, javac uses its own loader. -->
+                                    <arg>-XDprocloader=SharedProcessorLoader</arg>
                                     <arg>--should-stop=ifError=FLOW</arg>
                                 </compilerArgs>
                             </configuration>
