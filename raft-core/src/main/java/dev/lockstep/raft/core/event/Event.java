@@ -146,12 +146,11 @@ public sealed interface Event {
     /**
      * A client requests a membership change, which only a leader accepts.
      *
-     * @param maxWaitNanos how long after its first request a promotion may still wait for the
-     *     learner's comparison
+     * @param isOverdue whether the requester cannot wait any longer for a learner's comparison
      */
-    record ChangeMembership(long id, MembershipChange change, long maxWaitNanos) implements Event {
+    record ChangeMembership(long id, MembershipChange change, boolean isOverdue) implements Event {
         public ChangeMembership(long id, MembershipChange change) {
-            this(id, change, Long.MAX_VALUE);
+            this(id, change, false);
         }
     }
 

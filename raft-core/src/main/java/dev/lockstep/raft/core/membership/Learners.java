@@ -54,11 +54,11 @@ public final class Learners {
         return reasonToWait(learner);
     }
 
-    /** Returns the same, for a requester that can wait only so long for a comparison. */
-    @Nullable PromotionWait request(ReplicaId learner, long maxWaitNanos) {
+    /** Returns the same, for a requester that cannot wait any longer for a comparison. */
+    @Nullable PromotionWait requestOverdue(ReplicaId learner) {
         PromotionWait reason = request(learner);
         PromotionGate gate = gateOf(learner);
-        return gate != null && gate.isComparisonOverdue(maxWaitNanos) ? null : reason;
+        return gate != null && gate.maySkipComparison() ? null : reason;
     }
 
     public void onReport(ReplicaId from, long index) {

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides whether one learner may get a vote. Every promotion passes here. The learner must keep up
  * with the log, and the comparison of its state must have agreed or proved impossible. Otherwise a
- * deploy onto new hosts could replace all correct replicas before any was compared.
+ * deploy onto new hosts could replace all correct replicas before any was compared. Only a
+ * requester before 0.7, whose call would fail at its deadline, can end the wait.
  *
  * <p>A new replica asks for its comparison itself, so the leader normally only reads the result. A
  * learner reports priority 0 until it is cleared, so one with a higher priority was cleared by an
@@ -38,11 +39,13 @@ final class PromotionGate {
     private final Reconfiguration.Leadership leader;
     private final CatchUp catchUp;
     private boolean isWanted;
-    private long wantedNanos;
     private long reportedIndex;
 
     /** How long the leader's log has been too full for a comparison. */
     private long fullNanos;
+
+    /** Whether any process of the learner has differed since it last agreed. */
+    private boolean hasDiffered;
 
     private Evidence evidence = new Evidence(0);
 
@@ -91,13 +94,10 @@ final class PromotionGate {
     }
 
     /**
-     * Returns whether only the comparison delays a promotion that was first requested so long ago,
-     * and has shown no difference yet.
+     * Returns whether only the comparison delays the promotion, and none has shown a difference.
      */
-    boolean isComparisonOverdue(long maxWaitNanos) {
-        return wantedNanos >= maxWaitNanos
-                && reasonToWait() == PromotionWait.COMPARING
-                && standingSoFar() != Standing.DIFFERS;
+    boolean maySkipComparison() {
+        return !hasDiffered && reasonToWait() == PromotionWait.COMPARING;
     }
 
     private Standing standingSoFar() {
@@ -115,7 +115,6 @@ final class PromotionGate {
         if (!isWanted) {
             return;
         }
-        wantedNanos += env.heartbeatNanos();
         if (reasonToWait() == PromotionWait.COMPARING) {
             review(); // a voter may have failed meanwhile
         }
@@ -157,6 +156,8 @@ final class PromotionGate {
     private void review() {
         Standing latest =
                 leader.comparison().standingOfLearner(learner.replica, evidence.afterIndex);
+        hasDiffered |= latest == Standing.DIFFERS || standingSoFar() == Standing.DIFFERS;
+        hasDiffered &= latest != Standing.CLEARED;
         // As for the replica itself, only an agreement ends a difference.
         if (latest == Standing.CLEARED
                 || (latest != Standing.PENDING && evidence.result != Standing.DIFFERS)) {

@@ -114,7 +114,7 @@ public final class Reconfiguration {
     }
 
     /** Starts or refuses a requested change. */
-    public void change(long id, MembershipChange change, long maxWaitNanos) {
+    public void change(long id, MembershipChange change, boolean isOverdue) {
         String busy = busy();
         if (busy != null) {
             ReplicaId leaving = joinsWhileBeingRemoved(change);
@@ -131,7 +131,7 @@ public final class Reconfiguration {
                         current.membership(),
                         node -> recentNonMember(node, current.membership()),
                         node -> nonMembers.on(node, current.membership()),
-                        learner -> learners.request(learner, maxWaitNanos));
+                        isOverdue ? learners::requestOverdue : learners::request);
         String refusal = begin(id, change, plan);
         if (refusal != null) {
             outbox.add(

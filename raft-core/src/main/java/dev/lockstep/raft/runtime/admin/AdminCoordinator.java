@@ -25,8 +25,10 @@ import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyFields;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -72,6 +74,7 @@ public final class AdminCoordinator {
         final PendingTransfers transfers = new PendingTransfers();
         final PendingChanges changes = new PendingChanges();
         final ForwardedChanges requested = new ForwardedChanges();
+        final Map<Ticket, Long> firstAttemptNanos = new HashMap<>();
         final VoterWaiters awaitingVoter = new VoterWaiters();
     }
 
@@ -197,12 +200,23 @@ public final class AdminCoordinator {
         Waiter<Configuration> waiter = requests().requested.add(ticket, id, requester);
         changes().add(id, change, waiter, loop.clock().nanoTime());
         long timeoutNanos = replica.options().proposalTimeout().toNanos();
-        if (!outlastsComparison) {
-            Objects.requireNonNull(changes().get(id)).maxWaitNanos = timeoutNanos / 2;
-        }
+        Objects.requireNonNull(changes().get(id)).isOverdue =
+                !outlastsComparison
+                        && nanosSinceFirstAttempt(ticket, timeoutNanos) >= timeoutNanos / 2;
         submit(id, new HashSet<>(List.of(Objects.requireNonNull(ticket.origin()))));
         long limitNanos = timeoutNanos - timeoutNanos / REPLY_MARGIN_DIVISOR;
         loop.after(limitNanos, () -> changes().abandon(id, "the deadline passed"));
+    }
+
+    /** Returns how long a requester has been repeating a change, whose ticket stays the same. */
+    private long nanosSinceFirstAttempt(Ticket ticket, long timeoutNanos) {
+        long nowNanos = loop.clock().nanoTime();
+        Long firstNanos = requests().firstAttemptNanos.putIfAbsent(ticket, nowNanos);
+        if (firstNanos == null) {
+            loop.after(timeoutNanos, () -> requests().firstAttemptNanos.remove(ticket));
+            return 0;
+        }
+        return nowNanos - firstNanos;
     }
 
     /**
@@ -243,7 +257,7 @@ public final class AdminCoordinator {
         if (silent.isEmpty()) {
             pending.local = true;
             replica.step(
-                    new Event.ChangeMembership(id, pending.request.change(), pending.maxWaitNanos));
+                    new Event.ChangeMembership(id, pending.request.change(), pending.isOverdue));
             return;
         }
         changes().postponed(id, "the new replica on " + silent + " has not responded");

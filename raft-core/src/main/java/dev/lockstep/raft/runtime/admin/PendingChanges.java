@@ -52,8 +52,8 @@ final class PendingChanges {
         /** The reason why the last attempt did not start. */
         String refusal = "no leader could be reached among this host's peers";
 
-        /** How long a promotion may wait for the learner's comparison. */
-        long maxWaitNanos = Long.MAX_VALUE;
+        /** Whether the requester cannot wait any longer for a learner's comparison. */
+        boolean isOverdue;
 
         /** The number of the latest attempt, which supersedes the earlier ones. */
         int attempts;

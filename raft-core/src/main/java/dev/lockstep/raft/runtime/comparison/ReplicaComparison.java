@@ -283,7 +283,7 @@ public final class ReplicaComparison {
 
     /** Returns whether a peer's promotions wait for a comparison, as they do from version 0.7. */
     public boolean isAwaitedBy(ReplicaId peer) {
-        return releases.isKnown(peer.node()) && !releases.lacksUrgentWhole(peer.node());
+        return !releases.lacksUrgentWhole(peer.node());
     }
 
     private boolean hasEarlierVersion() {

@@ -406,36 +406,73 @@ class PromotionSimulationTest {
         assertThat(first.members().membership().learners()).hasSize(1);
     }
 
-    /** An earlier version fails the call at its deadline, so the leader must decide before that. */
-    @ParameterizedTest
-    @CsvSource({"35000, false, 6000", "2000, false, 2800", "2000, true, 2800"})
-    void promotionFromAnEarlierVersionEndsBeforeItsTimeout(
-            long cost, boolean isFaulty, long millis) {
+    private RaftGroup startHost(SimulatedHosts hosts, String node) {
+        return hosts.start(
+                node,
+                new Counter(),
+                builder ->
+                        builder.peers("n1=n1:1", "n2=n2:1", "n3=n3:1", "n4=n4:1").options(OPTIONS));
+    }
+
+    /** Starts three voters with a snapshot, of which n1 leads and n2 runs an earlier version. */
+    private SimulatedHosts startMixedVersions() {
         SimulatedHosts hosts = new SimulatedHosts();
         sleeper = hosts.sleeper();
-        Consumer<RaftHost.Builder> settings =
-                builder ->
-                        builder.peers("n1=n1:1", "n2=n2:1", "n3=n3:1", "n4=n4:1").options(OPTIONS);
-        RaftGroup leader = hosts.start("n1", new Counter(), settings);
-        hosts.start("n3", new Counter(), settings);
-        hashMillis = cost;
-        Counter newcomer = new Counter();
-        newcomer.count = isFaulty ? 7 : 0;
-        hosts.start("n4", newcomer, settings);
-        hashMillis = 0;
+        RaftGroup leader = startHost(hosts, "n1");
+        startHost(hosts, "n3");
         hosts.dropAttributes();
-        RaftGroup caller = hosts.start("n2", new Counter(), settings);
+        startHost(hosts, "n2");
+        startHost(hosts, "n4");
         hosts.await(leader.propose(ONE));
         hosts.lead("n1");
-        hosts.await(caller.changeMembers(MembershipChange.builder().addLearner("n4").build()));
+        hosts.pass(2_000);
+        hosts.await(leader.snapshot());
+        return hosts;
+    }
 
-        var promotion = caller.changeMembers(MembershipChange.builder().promote("n4").build());
-        hosts.pass(millis);
+    private void addLearner(SimulatedHosts hosts) {
+        startHost(hosts, "n4");
+        hosts.await(
+                hosts.on("n1").changeMembers(MembershipChange.builder().addLearner("n4").build()));
+    }
 
-        assertThat(promotion.isDone() && !promotion.isCompletedExceptionally())
-                .isEqualTo(!isFaulty);
-        hosts.pass(20_000);
-        assertThat(leader.members().membership().learners()).hasSize(isFaulty ? 1 : 0);
+    private static CompletableFuture<Configuration> promote(SimulatedHosts hosts, String caller) {
+        return hosts.on(caller).changeMembers(MembershipChange.builder().promote("n4").build());
+    }
+
+    @Test
+    void promotionFromAnEarlierVersionSucceedsAfterHalfOfItsOwnTime() {
+        SimulatedHosts hosts = startMixedVersions();
+        hashMillis = 35_000;
+        addLearner(hosts);
+        var ofThisVersion = promote(hosts, "n3");
+        hosts.pass(12_000);
+        assertThat(ofThisVersion).isNotDone();
+
+        var promotion = promote(hosts, "n2");
+        hosts.pass(4_500);
+        assertThat(promotion).isNotDone();
+        hosts.pass(500 + PROMPT_MILLIS);
+        assertThat(promotion).isCompleted();
+    }
+
+    @Test
+    void promotionFromAnEarlierVersionStillWaitsAfterADifferenceAndARestart() throws IOException {
+        SimulatedHosts hosts = startMixedVersions();
+        misreadsSnapshots = true;
+        hashMillis = 2_000;
+        addLearner(hosts);
+        var first = promote(hosts, "n2");
+        hosts.pass(11_000);
+        assertThat(first).isCompletedExceptionally();
+
+        hosts.clearFault("n4");
+        hashMillis = 35_000;
+        startHost(hosts, "n4");
+        hosts.pass(3_000);
+        var unused = promote(hosts, "n2");
+        hosts.pass(11_000);
+        assertThat(hosts.on("n1").promotionWaits()).containsValue(PromotionWait.COMPARING);
     }
 
     static IntStream seeds() {
