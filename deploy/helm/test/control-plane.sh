@@ -21,7 +21,10 @@ start_daemon() {
 start_control_plane() {
   local token port
   token=$(openssl rand -hex 16)
-  port=$(python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
+  # Below the ephemeral range, so that no connection takes the port before the server listens.
+  for port in $(shuf -i 10000-19999 -n 20); do
+    python3 -c "import socket; socket.socket().bind(('127.0.0.1', $port))" 2>/dev/null && break
+  done
   echo "$token,admin,admin,system:masters" >"$work/tokens"
   openssl ecparam -name prime256v1 -genkey -noout -out "$work/accounts.key"
   cat >"$KUBECONFIG" <<END
