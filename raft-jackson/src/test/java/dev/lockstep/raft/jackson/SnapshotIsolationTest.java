@@ -163,6 +163,9 @@ class SnapshotIsolationTest {
 
     record Name(String name) implements Value {}
 
+    /** Cannot hold arrays, so a snapshot writes it without stand-ins. */
+    record Names(List<String> names) implements Value {}
+
     @Test
     void snapshotSeesNoLaterChangeOfAContainerOfImmutableValues() throws IOException {
         Machine machine = new Machine(new Name(""));
@@ -174,6 +177,7 @@ class SnapshotIsolationTest {
 
     @Test
     void snapshotSeesNothingThatIsLaterAddedToAnEmptyContainer() throws IOException {
+        List<String> names = new ArrayList<>();
         List<Value> list = new ArrayList<>();
         Deque<Value> deque = new ArrayDeque<>();
         Set<Value> set = new HashSet<>();
@@ -185,12 +189,14 @@ class SnapshotIsolationTest {
                                 new InList(list),
                                 new InDeque(deque),
                                 new InSet(set),
-                                new InMap(map))));
+                                new InMap(map),
+                                new Names(names))));
         Value added = new Name("a");
         changes.add(() -> list.add(added));
         changes.add(() -> deque.add(added));
         changes.add(() -> set.add(added));
         changes.add(() -> map.put("k", added));
+        changes.add(() -> names.add("a"));
         assertIsolated(machine);
     }
 
