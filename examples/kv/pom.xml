@@ -16,8 +16,6 @@
     <description>A replicated key-value server that speaks the Redis protocol.</description>
 
     <properties>
-        <!-- Tests release the free ports that they find before the servers bind them. -->
-        <lockstep.forks>1</lockstep.forks>
         <spring-data-redis.version>4.0.1</spring-data-redis.version>
     </properties>
 
