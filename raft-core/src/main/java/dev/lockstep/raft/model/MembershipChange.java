@@ -34,7 +34,11 @@ public record MembershipChange(List<Step> steps, long expected) {
          * replica, remove the node and add it again with an empty directory.
          */
         ADD_WITNESS,
-        /** Makes a learner that has caught up a voter as part of this change. */
+        /**
+         * Makes a learner that has caught up a voter as part of this change. Waits for the
+         * comparison of its state, but goes ahead without it shortly before the call would time
+         * out. {@link #ADD_VOTER} also takes a learner, and is not limited by that timeout.
+         */
         PROMOTE,
         /** Makes a voter a learner. */
         DEMOTE,

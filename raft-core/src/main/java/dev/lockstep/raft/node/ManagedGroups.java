@@ -1,17 +1,22 @@
 package dev.lockstep.raft.node;
 
+import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.runtime.group.GroupHandle;
+import dev.lockstep.raft.runtime.group.OperatorHandle;
 import dev.lockstep.raft.runtime.monitor.Participation;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.StateMachine;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
  * A {@link GroupManager}'s access to its host. The autopilot, {@link HostSettings#sharedMembership}
@@ -68,11 +73,27 @@ public final class ManagedGroups {
      * @return a future that completes as that of {@link RaftGroup#transferLeadership}
      */
     public CompletableFuture<NodeId> offerLeadership(String group, NodeId target) {
+        return call(group, operator -> operator.transferIfEligible(target));
+    }
+
+    /**
+     * Changes a membership like {@link RaftGroup#changeMembers}, but never promotes a learner whose
+     * comparison is still running. The call then fails with {@link NotDone} at its timeout.
+     *
+     * @since 0.7
+     */
+    public CompletableFuture<Configuration> changeMembers(String group, MembershipChange change) {
+        Objects.requireNonNull(change, "change");
+        return call(group, operator -> operator.changeMembers(change, false));
+    }
+
+    private <T> CompletableFuture<T> call(
+            String group, Function<OperatorHandle, CompletableFuture<T>> request) {
         GroupHandle handle = host.runtime.groups().group(GroupId.of(group));
         return handle == null
                 ? CompletableFuture.failedFuture(
                         new NotDone(NotDone.Reason.CLOSED, "group " + group + " is not open"))
-                : host.call(() -> handle.operator().transferIfEligible(target));
+                : host.call(() -> request.apply(handle.operator()));
     }
 
     /**

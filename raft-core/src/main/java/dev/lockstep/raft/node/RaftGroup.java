@@ -36,8 +36,7 @@ import org.jspecify.annotations.Nullable;
  * #awaitLeader}, {@link #awaitReady}, {@link #awaitVoter} and {@link #snapshot} have no timeout,
  * but fail when the replica closes or halts. {@link #stopped} waits until the replica has closed.
  * {@link #transferLeadership} takes up to two election timeouts. {@link #backup} has no timeout
- * once it is writing its snapshot. A {@link #changeMembers} that promotes a learner also waits for
- * that learner's comparison.
+ * once it is writing its snapshot.
  *
  * <h2>Callbacks</h2>
  *
@@ -316,7 +315,8 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      * <p>A node added as a voter starts as a learner and is promoted automatically when it has
      * caught up and its state has been compared, possibly long after the future completes. Use
      * {@link #awaitVoter} to wait for the promotion, and {@link #promotionWaits} to see what delays
-     * it. A change that promotes a learner waits for that comparison, even beyond its timeout.
+     * it. A {@linkplain MembershipChange.Action#PROMOTE promote} step waits for that comparison
+     * only as long as the timeout allows.
      *
      * @param change the steps to apply
      * @return a future that completes with the resulting configuration once it is committed. It

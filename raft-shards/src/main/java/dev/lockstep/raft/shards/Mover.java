@@ -142,7 +142,10 @@ final class Mover {
                     && wait.reason() == ShardStatus.Reason.REFUSED)) {
                 waits(ShardStatus.Reason.COPYING, "its members are being changed");
             }
-            run(group.changeMembers(change.change()), made -> loop.wake(), this::refused);
+            run(
+                    loop.managed().changeMembers(group.id().name(), change.change()),
+                    made -> loop.wake(),
+                    this::refused);
         } else if (step instanceof MoveRules.Transfer transfer) {
             waits(ShardStatus.Reason.COPYING, "its leader is handing over");
             run(group.transferLeadership(transfer.to()), to -> {}, cause -> transferFailed = true);

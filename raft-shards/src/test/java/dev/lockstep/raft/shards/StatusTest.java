@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.shards.ShardStatus.Move;
 import dev.lockstep.raft.shards.ShardStatus.Reason;
@@ -292,6 +293,32 @@ class StatusTest {
         hosts.await(
                 "the new hosts are empty",
                 () -> nodes(4, 6).stream().allMatch(node -> hosts.held(node).isEmpty()));
+    }
+
+    @Test
+    void moveWaitsForAComparisonBeyondTheProposalTimeout() {
+        SimulatedHosts hosts = new SimulatedHosts(7, 1);
+        hosts.time.allowSleep();
+        StateMachine slow =
+                new Bulky() {
+                    @Override
+                    public OptionalLong stateHash() {
+                        hosts.time.sleep(Duration.ofSeconds(30).toNanos());
+                        return OptionalLong.of(1);
+                    }
+                };
+        hosts.set =
+                node ->
+                        Shards.builder("s", 1)
+                                .machine(group -> node.equals("n4") ? slow : hashing(1));
+        hosts.found(3).add(4, 4);
+        hosts.join(hosts.leader(0).propose(Payload.of(7)));
+
+        hosts.join(hosts.shards("n1").setHosts(nodes(2, 4)));
+        hosts.pass(20_000);
+
+        assertThat(hosts.leader(0).promotionWaits())
+                .containsEntry(NodeId.of("n4"), PromotionWait.COMPARING);
     }
 
     private static StateMachine hashing(long hash) {

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides whether one learner may get a vote. Every promotion passes here. The learner must keep up
  * with the log, and the comparison of its state must have agreed or proved impossible. Otherwise a
- * deploy onto new hosts could replace all correct replicas before any was compared. Only a
- * requester before 0.7, whose call would fail at its deadline, can end the wait.
+ * deploy onto new hosts could replace all correct replicas before any was compared. Only a caller
+ * of {@code promote}, whose call would fail at its deadline, can end the wait.
  *
  * <p>A new replica asks for its comparison itself, so the leader normally only reads the result. A
  * learner reports priority 0 until it is cleared, so one with a higher priority was cleared by an

@@ -14,6 +14,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.admin.PendingChanges.Pending;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
@@ -25,22 +26,23 @@ import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyFields;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Runs a replica's administrative requests: leadership transfers, membership changes, and waits for
  * a leader or voter. Confined to the core loop.
  */
 public final class AdminCoordinator {
+    private static final Logger LOG = Loggers.of(AdminCoordinator.class);
+
     /**
      * A transfer gets one election timeout for the target to catch up, and one for its election.
      */
@@ -74,7 +76,6 @@ public final class AdminCoordinator {
         final PendingTransfers transfers = new PendingTransfers();
         final PendingChanges changes = new PendingChanges();
         final ForwardedChanges requested = new ForwardedChanges();
-        final Map<Ticket, Long> firstAttemptNanos = new HashMap<>();
         final VoterWaiters awaitingVoter = new VoterWaiters();
     }
 
@@ -129,14 +130,14 @@ public final class AdminCoordinator {
      * Starts a membership change for a local caller.
      *
      * @param untilNanos the deadline for completing the waiter
-     * @param outlastsComparison whether the change starts again, with a new deadline, if it still
-     *     waits for a learner's comparison. Automatic changes do not, because their reason can end
+     * @param maySkipComparison whether a learner is promoted without its comparison if the call
+     *     would otherwise fail. Applications rely on that timeout; automatic changes are repeated
      * @param stopped the fault that halted the replica, or null if it is running
      */
     public void change(
             MembershipChange change,
             long untilNanos,
-            boolean outlastsComparison,
+            boolean maySkipComparison,
             Waiter<Configuration> waiter,
             @Nullable Fault stopped) {
         long id = replica.nextId();
@@ -144,29 +145,31 @@ public final class AdminCoordinator {
         // earlier.
         long replyNanos = replica.options().proposalTimeout().toNanos() / REPLY_MARGIN_DIVISOR;
         long marginNanos = Math.min(replica.options().electionTimeout().toNanos(), replyNanos);
-        changes().add(id, change, waiter, untilNanos - marginNanos);
+        Pending added = changes().add(id, change, waiter, untilNanos - marginNanos);
+        if (maySkipComparison) {
+            // Attempts are a heartbeat apart, and another margin is left for repeating the last.
+            long pauseNanos = replica.options().heartbeatInterval().toNanos();
+            added.overdueAtNanos = added.retryUntilNanos - marginNanos - pauseNanos;
+        }
         if (stopped != null) {
             changes().refused(id, "this replica has stopped: " + stopped);
             return;
         }
         PendingRequests pending = replica.pending();
         PeerRequest.Leadership probe = PeerRequestFormat.leadership(id);
-        PeerRequest.Change request = new PeerRequest.Change(id, change);
-        pending.expect(probe, (from, term) -> onLeadership(from, term, request));
-        pending.expect(request, (from, reply) -> onOutcome(from, Objects.requireNonNull(reply)));
+        List<PeerRequest.Change> forms = List.of(added.request, added.request.awaitingComparison());
+        pending.expect(probe, (from, term) -> onLeadership(id, from, term));
+        for (PeerRequest.Change form : forms) {
+            pending.expect(
+                    form, (from, reply) -> onOutcome(id, from, Objects.requireNonNull(reply)));
+        }
         request(id);
         loop.at(
                 untilNanos,
                 () -> {
                     pending.forget(probe.id());
-                    pending.forget(id);
-                    if (outlastsComparison && changes().awaitsComparison(id)) {
-                        changes().forget(id);
-                        long timeoutNanos = replica.options().proposalTimeout().toNanos();
-                        change(change, loop.clock().nanoTime() + timeoutNanos, true, waiter, null);
-                    } else {
-                        changes().abandon(id, deadlinePassed());
-                    }
+                    forms.forEach(form -> pending.forget(form.id()));
+                    changes().abandon(id, deadlinePassed());
                 });
     }
 
@@ -181,14 +184,13 @@ public final class AdminCoordinator {
      * that only one replica is responsible for it when the leader changes.
      *
      * @param ticket the requester and its request ID
-     * @param outlastsComparison whether the requester waits for a learner's comparison beyond its
-     *     deadline. Otherwise the comparison gets half of the time, and the commit the rest
+     * @param awaitsComparison whether the requester has time left for a learner's comparison
      */
     public void changeFor(
             Ticket ticket,
             ReplyCompletion requester,
             MembershipChange change,
-            boolean outlastsComparison) {
+            boolean awaitsComparison) {
         long id = replica.nextId();
         if (requests().requested.isKnown(ticket, requester)) {
             return;
@@ -198,25 +200,11 @@ public final class AdminCoordinator {
             return;
         }
         Waiter<Configuration> waiter = requests().requested.add(ticket, id, requester);
-        changes().add(id, change, waiter, loop.clock().nanoTime());
+        changes().add(id, change, waiter, loop.clock().nanoTime()).isOverdue = !awaitsComparison;
         long timeoutNanos = replica.options().proposalTimeout().toNanos();
-        Objects.requireNonNull(changes().get(id)).isOverdue =
-                !outlastsComparison
-                        && nanosSinceFirstAttempt(ticket, timeoutNanos) >= timeoutNanos / 2;
         submit(id, new HashSet<>(List.of(Objects.requireNonNull(ticket.origin()))));
         long limitNanos = timeoutNanos - timeoutNanos / REPLY_MARGIN_DIVISOR;
         loop.after(limitNanos, () -> changes().abandon(id, "the deadline passed"));
-    }
-
-    /** Returns how long a requester has been repeating a change, whose ticket stays the same. */
-    private long nanosSinceFirstAttempt(Ticket ticket, long timeoutNanos) {
-        long nowNanos = loop.clock().nanoTime();
-        Long firstNanos = requests().firstAttemptNanos.putIfAbsent(ticket, nowNanos);
-        if (firstNanos == null) {
-            loop.after(timeoutNanos, () -> requests().firstAttemptNanos.remove(ticket));
-            return 0;
-        }
-        return nowNanos - firstNanos;
     }
 
     /**
@@ -317,7 +305,7 @@ public final class AdminCoordinator {
     /** Repeats the request until it gets a reply. The recipient recognizes the duplicates. */
     private void resendLater(ReplicaId to, PeerRequest.Change request) {
         unlessSuperseded(
-                request.id(),
+                request.changeId(),
                 replica.options().electionTimeout(),
                 pending -> {
                     pending.retried |= replica.sendSoon(to, request.toMessage());
@@ -339,28 +327,47 @@ public final class AdminCoordinator {
                 });
     }
 
-    private void onLeadership(ReplicaId from, @Nullable Long term, PeerRequest.Change request) {
-        Pending pending = changes().unsent(request.id());
-        if (pending != null && term != null && replica.sendSoon(from, request.toMessage())) {
+    private void onLeadership(long id, ReplicaId from, @Nullable Long term) {
+        Pending pending = changes().unsent(id);
+        if (pending == null || term == null) {
+            return;
+        }
+        PeerRequest.Change request = pending.nextRequest();
+        if (replica.sendSoon(from, request.toMessage())) {
             pending.sent(from, term);
             resendLater(from, request);
         }
     }
 
-    private void onOutcome(ReplicaId from, ProposalReply reply) {
+    private void onOutcome(long id, ReplicaId from, ProposalReply reply) {
         boolean leads = reply.outcome() != ProposalReply.Outcome.NOT_LEADER;
-        if (!changes().acceptReply(reply.id(), from, leads ? reply.term() : 0)) {
+        if (!changes().acceptReply(id, from, leads ? reply.term() : 0)) {
             return;
         }
         if (leads) {
-            changes().responded(reply);
+            changes().responded(id, reply);
         } else {
             String text = ReplyFields.explanation(reply);
-            changes()
-                    .postponed(
-                            reply.id(), text.isEmpty() ? from.node() + " is not the leader" : text);
-            requestLater(reply.id());
+            retry(id, text.isEmpty() ? from.node() + " is not the leader" : text);
         }
+    }
+
+    /** Schedules the next attempt of a change that did not start. */
+    private void retry(long id, String reason) {
+        changes().postponed(id, reason);
+        Pending pending = changes().get(id);
+        if (pending == null || !pending.becomesOverdue(loop.clock().nanoTime())) {
+            requestLater(id);
+            return;
+        }
+        pending.isOverdue = true;
+        LOG.warn(
+                "{}: the change {} goes ahead without the learner's comparison, because the call would"
+                        + " time out. Keep the other replicas until the new voter is ready. To wait"
+                        + " for the comparison, use addVoter and awaitVoter",
+                replica.group(),
+                pending.request.change().steps());
+        unlessSuperseded(id, Duration.ZERO, same -> request(id));
     }
 
     // ---- outcomes ----
@@ -436,8 +443,7 @@ public final class AdminCoordinator {
         } else if (requests().requested.returnToRequester(effect.id(), effect.reason())) {
             changes().forget(effect.id());
         } else {
-            changes().postponed(effect.id(), effect.reason());
-            requestLater(effect.id());
+            retry(effect.id(), effect.reason());
         }
     }
 

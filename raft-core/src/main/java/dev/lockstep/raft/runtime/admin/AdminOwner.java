@@ -4,6 +4,7 @@ import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.loop.MessageSender;
@@ -18,6 +19,8 @@ import java.util.function.LongConsumer;
 public interface AdminOwner extends OptionsSource, MessageSender {
     /** Returns the core, for reading only. */
     RaftCore core();
+
+    GroupId group();
 
     PendingRequests pending();
 

@@ -55,6 +55,9 @@ final class PendingChanges {
         /** Whether the requester cannot wait any longer for a learner's comparison. */
         boolean isOverdue;
 
+        /** When a wait for a comparison makes the change overdue, or null for never. */
+        @Nullable Long overdueAtNanos;
+
         /** The number of the latest attempt, which supersedes the earlier ones. */
         int attempts;
 
@@ -70,6 +73,23 @@ final class PendingChanges {
             retried = false;
         }
 
+        /** Returns the request to send to a leader now. */
+        PeerRequest.Change nextRequest() {
+            boolean promotes =
+                    request.change().steps().stream()
+                            .anyMatch(step -> step.action() == MembershipChange.Action.PROMOTE);
+            return promotes && !isOverdue ? request.awaitingComparison() : request;
+        }
+
+        /** Returns whether a comparison delayed the last attempt, and must not delay the next. */
+        boolean becomesOverdue(long nowNanos) {
+            return !isOverdue
+                    && overdueAtNanos != null
+                    && nowNanos - overdueAtNanos >= 0
+                    && !waiter.future().isDone()
+                    && refusal.contains(PromotionWait.COMPARING.description());
+        }
+
         boolean mayRetry(long nowNanos) {
             return nowNanos - retryUntilNanos < 0;
         }
@@ -83,8 +103,11 @@ final class PendingChanges {
         }
     }
 
-    void add(long id, MembershipChange change, Waiter<Configuration> waiter, long retryUntilNanos) {
-        waiting.put(id, new Pending(new PeerRequest.Change(id, change), waiter, retryUntilNanos));
+    Pending add(
+            long id, MembershipChange change, Waiter<Configuration> waiter, long retryUntilNanos) {
+        Pending pending = new Pending(new PeerRequest.Change(id, change), waiter, retryUntilNanos);
+        waiting.put(id, pending);
+        return pending;
     }
 
     @Nullable Pending get(long id) {
@@ -102,17 +125,6 @@ final class PendingChanges {
                 .filter(each -> !each.isInFlight() && each.mayRetry(nowNanos))
                 .map(each -> each.request.id())
                 .toList();
-    }
-
-    /**
-     * Returns whether the caller still waits, and a learner's comparison delayed the last attempt.
-     */
-    boolean awaitsComparison(long id) {
-        Pending pending = waiting.get(id);
-        return pending != null
-                && !pending.mayHaveStarted()
-                && !pending.waiter.future().isDone()
-                && pending.refusal.contains(PromotionWait.COMPARING.description());
     }
 
     boolean anyInFlight() {
@@ -149,14 +161,14 @@ final class PendingChanges {
     }
 
     /** Completes the change with the outcome that a leader reported. */
-    void responded(ProposalReply reply) {
+    void responded(long id, ProposalReply reply) {
         switch (reply.outcome()) {
             case DONE -> {
                 Membership members = MembershipFormat.decode(reply.result());
-                done(reply.id(), new Configuration(reply.index(), members, true));
+                done(id, new Configuration(reply.index(), members, true));
             }
-            case UNKNOWN -> fail(reply.id(), new OutcomeUnknown(ReplyFields.explanation(reply)));
-            default -> notDone(reply.id(), ReplyFields.explanation(reply));
+            case UNKNOWN -> fail(id, new OutcomeUnknown(ReplyFields.explanation(reply)));
+            default -> notDone(id, ReplyFields.explanation(reply));
         }
     }
 

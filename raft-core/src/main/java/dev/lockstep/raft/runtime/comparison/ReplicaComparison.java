@@ -281,11 +281,6 @@ public final class ReplicaComparison {
         return standing;
     }
 
-    /** Returns whether a peer's promotions wait for a comparison, as they do from version 0.7. */
-    public boolean isAwaitedBy(ReplicaId peer) {
-        return !releases.lacksUrgentWhole(peer.node());
-    }
-
     private boolean hasEarlierVersion() {
         Configuration members = context.view().configuration();
         return members == null

@@ -165,12 +165,18 @@ public final class OperatorHandle {
 
     /** Changes the membership, forwarding the request to the leader if necessary. */
     public CompletableFuture<Configuration> changeMembers(MembershipChange change) {
+        return changeMembers(change, true);
+    }
+
+    /** Does the same, and says whether a promotion may skip a comparison to meet its deadline. */
+    public CompletableFuture<Configuration> changeMembers(
+            MembershipChange change, boolean maySkipComparison) {
         long untilNanos = group.deadlineNanos();
         return submit(
                 quorumCall(),
                 true,
                 (open, waiter) ->
-                        open.admin().change(change, untilNanos, !group.isManaged(), waiter));
+                        open.admin().change(change, untilNanos, maySkipComparison, waiter));
     }
 
     private <T> PendingCall<T> newCall() {

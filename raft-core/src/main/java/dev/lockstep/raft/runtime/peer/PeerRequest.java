@@ -34,7 +34,24 @@ public sealed interface PeerRequest<R> {
     record Leadership(long id) implements PeerRequest<Long> {}
 
     /** Asks the leader to change the membership. Repeated until the outcome counts as unknown. */
-    record Change(long id, MembershipChange change) implements PeerRequest<ProposalReply> {}
+    record Change(long id, MembershipChange change) implements PeerRequest<ProposalReply> {
+        /**
+         * Returns a copy whose promotions wait for a comparison. The ID's sign bit says so, because
+         * a released transport would drop another field or message, and older leaders just echo it.
+         */
+        public Change awaitingComparison() {
+            return new Change(id | Long.MIN_VALUE, change);
+        }
+
+        public boolean awaitsComparison() {
+            return id < 0;
+        }
+
+        /** Returns the ID that all attempts of the change share. */
+        public long changeId() {
+            return id & Long.MAX_VALUE;
+        }
+    }
 
     /** Asks all hosts whether the sender was removed. Silence means that it keeps its data. */
     record Removal(long id) implements PeerRequest<RemovalNotice> {}

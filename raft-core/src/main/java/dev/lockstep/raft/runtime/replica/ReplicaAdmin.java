@@ -5,6 +5,7 @@ import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
@@ -87,6 +88,11 @@ public final class ReplicaAdmin implements AdminOwner {
     }
 
     @Override
+    public GroupId group() {
+        return context.group();
+    }
+
+    @Override
     public long nextId() {
         return context.nextId();
     }
@@ -113,10 +119,10 @@ public final class ReplicaAdmin implements AdminOwner {
     public void change(
             MembershipChange change,
             long untilNanos,
-            boolean outlastsComparison,
+            boolean maySkipComparison,
             Waiter<Configuration> waiter) {
         coordinator.change(
-                change, untilNanos, outlastsComparison, waiter, driver.announced().fault());
+                change, untilNanos, maySkipComparison, waiter, driver.announced().fault());
     }
 
     /** Obtains the leader's count of the other members that have persisted the index. */

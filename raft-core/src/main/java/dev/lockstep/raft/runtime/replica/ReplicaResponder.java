@@ -53,10 +53,10 @@ record ReplicaResponder(
     public void handle(ReplicaId from, PeerRequest.Change request) {
         ReplyCompletion reply = replies.to(from, request.id());
         admin.coordinator.changeFor(
-                new Ticket(from, request.id()),
+                new Ticket(from, request.changeId()),
                 reply,
                 request.change(),
-                comparison.isAwaitedBy(from));
+                request.awaitsComparison());
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.testkit.runtime;
 
 import dev.lockstep.raft.message.AttributesReply;
+import dev.lockstep.raft.message.RequestChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
@@ -9,7 +10,7 @@ import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.Transport;
 import java.io.IOException;
 
-/** Answers no request for attributes, like release 0.1. */
+/** Answers no request for attributes, and lets no change await a comparison, like release 0.1. */
 public record SilentTransport(Transport carrier) implements Transport {
     @Override
     public void start(HostIdentity identity, Peers peers, Receiver receiver) throws IOException {
@@ -23,6 +24,10 @@ public record SilentTransport(Transport carrier) implements Transport {
 
     @Override
     public boolean send(NodeId to, Envelope envelope) {
+        if (envelope.message() instanceof RequestChange request) {
+            var plain = new RequestChange(request.id() & Long.MAX_VALUE, request.change());
+            return carrier.send(to, new Envelope(envelope.group(), envelope.from(), plain));
+        }
         return envelope.message() instanceof AttributesReply || carrier.send(to, envelope);
     }
 

@@ -357,17 +357,65 @@ class PromotionSimulationTest {
         change(MembershipChange.builder().addLearner(node));
         var promotion =
                 group.on(caller).changeMembers(MembershipChange.builder().promote(node).build());
-        pass(12_000);
+        pass(6_000);
         assertThat(promotion).isNotDone();
         return promotion;
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"n1", "n2", "n4"})
-    void promotionOutlastsTheProposalTimeout(String caller) {
+    void promotionSucceedsWithinTheProposalTimeout(String caller) {
         var promotion = promoteDuringALongHash(caller);
 
-        pass(23_000 + PROMPT_MILLIS);
+        pass(1_800);
+        assertThat(promotion).isNotDone();
+        pass(PROMPT_MILLIS);
+
+        assertThat(promotion).isCompleted();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"n1", "n2", "n4"})
+    void promotionOfAFaultyLearnerFailsIfItsHashEndsInTime(String caller) {
+        start(3, 1);
+        misreadsSnapshots = true;
+        hashMillis = 7_000;
+        String node = cluster.add();
+        change(MembershipChange.builder().addLearner(node));
+
+        var promotion =
+                group.on(caller).changeMembers(MembershipChange.builder().promote(node).build());
+
+        assertThat(votesWithin(node, 11_000)).isFalse();
+        assertThat(promotion).isCompletedExceptionally();
+    }
+
+    @Test
+    void promotionKeepsItsDeadlineUnderTheNextLeader() {
+        var promotion = promoteDuringALongHash("n2");
+
+        lead("n3");
+        pass(3_000);
+
+        assertThat(promotion).isCompleted();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {200, 2_000, 30_000})
+    void promotionUsesTheTimeoutOfItsCaller(int timeoutMillis) {
+        start(3, 1);
+        hashMillis = 60_000;
+        cluster.options(OPTIONS.with().proposalTimeout(Duration.ofMillis(timeoutMillis)).build());
+        String node = cluster.add();
+        change(MembershipChange.builder().addLearner(node));
+        pass(2_000);
+
+        var promotion =
+                group.on(node).changeMembers(MembershipChange.builder().promote(node).build());
+        pass(timeoutMillis / 2 - 100);
+        assertThat(promotion).isNotDone();
+        pass(timeoutMillis / 2 + 100);
+
         assertThat(promotion).isCompleted();
     }
 
@@ -441,28 +489,27 @@ class PromotionSimulationTest {
     }
 
     @Test
-    void promotionFromAnEarlierVersionSucceedsAfterHalfOfItsOwnTime() {
+    void promotionFromAnEarlierVersionDoesNotWaitBecauseItsDeadlineIsUnknown() {
         SimulatedHosts hosts = startMixedVersions();
         hashMillis = 35_000;
         addLearner(hosts);
-        var ofThisVersion = promote(hosts, "n3");
-        hosts.pass(12_000);
-        assertThat(ofThisVersion).isNotDone();
+        hosts.pass(2_000);
+        assertThat(hosts.on("n1").promotionWaits()).containsValue(PromotionWait.COMPARING);
 
         var promotion = promote(hosts, "n2");
-        hosts.pass(4_500);
-        assertThat(promotion).isNotDone();
-        hosts.pass(500 + PROMPT_MILLIS);
+        hosts.pass(100);
+
         assertThat(promotion).isCompleted();
     }
 
-    @Test
-    void promotionFromAnEarlierVersionStillWaitsAfterADifferenceAndARestart() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"n1", "n2", "n3"})
+    void promotionSkipsNoComparisonAfterADifferenceAndARestart(String caller) throws IOException {
         SimulatedHosts hosts = startMixedVersions();
         misreadsSnapshots = true;
         hashMillis = 2_000;
         addLearner(hosts);
-        var first = promote(hosts, "n2");
+        var first = promote(hosts, "n3");
         hosts.pass(11_000);
         assertThat(first).isCompletedExceptionally();
 
@@ -470,8 +517,9 @@ class PromotionSimulationTest {
         hashMillis = 35_000;
         startHost(hosts, "n4");
         hosts.pass(3_000);
-        var unused = promote(hosts, "n2");
+        var second = promote(hosts, caller);
         hosts.pass(11_000);
+        assertThat(second).isCompletedExceptionally();
         assertThat(hosts.on("n1").promotionWaits()).containsValue(PromotionWait.COMPARING);
     }
 
@@ -509,9 +557,11 @@ class PromotionSimulationTest {
         assertThat(votesWithin(node, 30_000)).isEqualTo(!misreadsSnapshots);
     }
 
-    @Test
-    void autopilotSkipsAStandbyThatDiffers() {
+    @ParameterizedTest
+    @ValueSource(ints = {0, 40_000})
+    void autopilotSkipsAStandbyThatDiffers(int cost) {
         SimulatedHosts hosts = new SimulatedHosts();
+        sleeper = hosts.sleeper();
         AutopilotOptions autopilot =
                 AutopilotOptions.defaults()
                         .withDeadAfter(Duration.ofSeconds(15))
@@ -531,11 +581,12 @@ class PromotionSimulationTest {
         hosts.kill("n2"); // without a majority of hashes, the faulty standby does not halt
         for (String node : List.of("n4", "n5")) {
             misreadsSnapshots = node.equals("n4");
+            hashMillis = cost;
             hosts.start(node, new Counter(), settings);
             hosts.await(first.changeMembers(MembershipChange.builder().addLearner(node).build()));
             hosts.pass(3_000);
         }
-        hosts.pass(15_000);
+        hosts.pass(15_000 + cost);
 
         assertThat(first.members().membership().voters())
                 .map(voter -> voter.node().value())
