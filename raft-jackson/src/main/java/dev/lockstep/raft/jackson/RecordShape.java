@@ -165,6 +165,17 @@ final class RecordShape extends Shape {
         @Nullable Object[] values = new Object[declared.size()];
         boolean[] present = new boolean[values.length];
         Object initial = SnapshotParser.initial(in);
+        // Nested values recurse here. With the other steps inline, a compiled frame is so large
+        // that the deepest document overflows a stack of 1 MiB.
+        for (int i = nextValue(in, purpose, present); i >= 0; i = nextValue(in, purpose, present)) {
+            Component component = declared.get(i);
+            values[i] = component.shape().read(in, purpose, partOf(initial, component));
+        }
+        return complete(in, purpose, values, present, initial);
+    }
+
+    /** Advances to the next value, and returns its component's position, or -1 at the end. */
+    private int nextValue(JsonParser in, Purpose purpose, boolean[] present) throws IOException {
         while (in.nextToken() == JsonToken.FIELD_NAME) {
             String name = in.currentName();
             // The next release stores the order of a set or map that it adds, even while unused.
@@ -180,9 +191,19 @@ final class RecordShape extends Shape {
             }
             present[position] = true;
             if (in.nextToken() != JsonToken.VALUE_NULL || !component.nullable()) {
-                values[position] = component.shape().read(in, purpose, partOf(initial, component));
+                return position;
             }
         }
+        return -1;
+    }
+
+    /** Fills in the missing components, and creates the record. */
+    private Object complete(
+            JsonParser in,
+            Purpose purpose,
+            @Nullable Object[] values,
+            boolean[] present,
+            @Nullable Object initial) {
         for (int i = 0; i < values.length; i++) {
             Component component = declared.get(i);
             if (!present[i] && !component.nullable()) {

@@ -93,8 +93,9 @@ abstract class Shape implements Comparator<@Nullable Object> {
 
     static void expect(JsonParser in, JsonToken token) {
         if (in.currentToken() != token) {
+            // The JIT would inline a concatenation, and enlarge every frame of a deep recursion.
             throw new IllegalArgumentException(
-                    "expected " + token + " but found " + in.currentToken());
+                    String.format("expected %s but found %s", token, in.currentToken()));
         }
     }
 

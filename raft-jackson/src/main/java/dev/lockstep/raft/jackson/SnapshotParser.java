@@ -39,7 +39,11 @@ final class SnapshotParser extends JsonParserDelegate {
         initial = counterpart instanceof Optional<?> optional ? optional.orElse(null) : counterpart;
         int outer = hash;
         hash = 0;
-        Object value = shape.readValue(this, Purpose.STATE);
+        return complete(shape.readValue(this, Purpose.STATE), shape, outer);
+    }
+
+    /** Shares and hashes a value. It is a separate method to keep the recursion's frames small. */
+    private Object complete(Object value, Shape shape, int outer) throws IOException {
         var unusedMark = takeMark(); // left over if this release declares another type here
         if (value instanceof Optional<?> optional && shape instanceof OptionalShape declared) {
             value = Optional.of(share(optional.orElseThrow(), declared.content()));

@@ -159,6 +159,23 @@ class RoundTripPropertyTest {
 
     record Chain(Optional<Chain> next, List<Integer> last) {}
 
+    /** Compiled frames are larger than interpreted ones, especially once an error path has run. */
+    @Test
+    void deepestStateFitsTheStackAfterAnErrorAndAWarmUp() {
+        Codec<Chain> codec = new JsonFormat<>(Chain.class, Purpose.STATE);
+        assertThatThrownBy(() -> codec.decode(Payload.of("1")))
+                .hasMessageContaining("expected START_OBJECT but found VALUE_NUMBER_INT");
+        Chain chain = new Chain(Optional.empty(), List.of());
+        for (int depth = 1; depth < 1000; depth++) {
+            chain = new Chain(Optional.of(chain), List.of());
+        }
+        Payload deepest = codec.encode(chain);
+
+        for (int round = 0; round < 50; round++) {
+            assertThat(codec.encode(codec.decode(deepest))).isEqualTo(deepest);
+        }
+    }
+
     @Test
     void deepestDocumentThatIsWrittenIsRead() {
         for (Purpose purpose : Purpose.values()) {
