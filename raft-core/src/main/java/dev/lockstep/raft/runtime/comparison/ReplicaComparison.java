@@ -80,6 +80,12 @@ public final class ReplicaComparison {
         barriers = new ArrayList<>(barriers);
         barriers.removeIf(PendingRead::endIfAbandoned);
         reads.stream().filter(PendingRead::reportsReadiness).forEach(barriers::add);
+        if (context.isClosing()) { // it asks for no more results, and waits for its reads
+            fail(
+                    new NotDone(
+                            NotDone.Reason.CLOSED,
+                            "group " + context.group() + " is closing on this host"));
+        }
         return reads.stream().filter(read -> !read.reportsReadiness()).toList();
     }
 

@@ -416,6 +416,23 @@ class DivergenceSimulationTest {
     }
 
     @Test
+    void closingEndsAWaitThatHasNotReachedTheComparisonYet() {
+        start(2);
+        String first = follower();
+        step = 2;
+        restart(first);
+        pass(3_000);
+        CompletableFuture<Void> stopped = group.on(first).stopped();
+
+        CompletableFuture<Long> ready = group.on(first).awaitReady();
+        group.on(first).close();
+        pass(100);
+
+        assertThat(ready).isCompletedExceptionally();
+        assertThat(stopped).isDone();
+    }
+
+    @Test
     void closingEndsTheWaitForAComparison() {
         start(2);
         String first = follower();
