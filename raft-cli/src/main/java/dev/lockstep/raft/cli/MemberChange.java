@@ -164,18 +164,20 @@ final class MemberChange {
         String state;
         try (Progress progress = output.progress(node + " in " + group)) {
             do {
+                Optional<Promotions.Wait> wait = Optional.empty();
                 try {
                     refresh();
+                    if (members.joining().contains(node)) {
+                        wait = cluster.comparisonWait(view, node);
+                    } else if (willBePromoted && !view.isVoter(node)) {
+                        wait = cluster.promotionWait(view, node);
+                    }
                 } catch (CommandException e) {
                     state = CommandException.describe(e);
                     continue;
                 }
                 requireMember(node);
                 Optional<PeerInfo> peer = view.peer(node);
-                Optional<Promotions.Wait> wait =
-                        willBePromoted || members.joining().contains(node)
-                                ? cluster.comparisonWait(view, node)
-                                : Optional.empty();
                 if (wait.isPresent() && wait.get().reason().equals("DIFFERS")) {
                     throw new CommandException(Exit.REFUSED, wait.get().detail());
                 }
@@ -186,7 +188,8 @@ final class MemberChange {
                     return;
                 }
                 state =
-                        wait.map(Promotions.Wait::detail)
+                        wait.filter(each -> !each.reason().equals("CATCHING_UP"))
+                                .map(Promotions.Wait::detail)
                                 .or(() -> peer.map(MemberChange::state))
                                 .orElse("the leader's endpoint is unreachable");
                 progress.update(peer.map(PeerInfo::progress).orElse(0.0), state);

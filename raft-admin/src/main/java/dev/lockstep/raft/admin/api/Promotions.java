@@ -6,7 +6,8 @@ import java.util.List;
  * The learners that cannot get a vote yet, in the groups that a node leads.
  *
  * @param node the node that responded
- * @param waits the learners. One that only lags is listed if it is joining as a voter
+ * @param waits the learners. One that only lags is listed if it is joining as a voter, or if one
+ *     group was selected
  * @since 0.7
  */
 public record Promotions(String node, List<Wait> waits) {

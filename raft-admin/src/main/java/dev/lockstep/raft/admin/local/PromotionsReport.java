@@ -25,6 +25,7 @@ public final class PromotionsReport {
                         .forEach(
                                 (node, wait) -> {
                                     if (wait != PromotionWait.CATCHING_UP
+                                            || only != null
                                             || isJoining(group, node)) {
                                         waits.add(
                                                 new Promotions.Wait(

@@ -250,13 +250,41 @@ public final class Cluster {
 
     /** Returns the waits in one or all groups that a node leads; none if it is older or down. */
     public List<Promotions.Wait> promotionWaits(String leader, @Nullable String group) {
-        String query =
-                group == null ? "" : "?group=" + URLEncoder.encode(group, StandardCharsets.UTF_8);
         try {
-            return get(leader, Promotions.PATH + query, Promotions.class).waits();
+            return readPromotionWaits(leader, group);
         } catch (CommandException e) {
             return List.of(); // it only explains; the leader enforces the wait
         }
+    }
+
+    private List<Promotions.Wait> readPromotionWaits(String leader, @Nullable String group) {
+        String query =
+                group == null ? "" : "?group=" + URLEncoder.encode(group, StandardCharsets.UTF_8);
+        return get(leader, Promotions.PATH + query, Promotions.class).waits();
+    }
+
+    /**
+     * Returns why a {@code PROMOTE} step must not be sent yet. That step skips a long comparison,
+     * so this fails unless the answer is the leader's. A leader before 0.7 knows no reason.
+     */
+    public Optional<Promotions.Wait> promotionWait(GroupView view, String node) {
+        GroupInfo asked = view.detail().status();
+        List<Promotions.Wait> waits;
+        try {
+            waits = readPromotionWaits(asked.node(), asked.group());
+        } catch (CommandException e) {
+            if (e.unsupported) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+        GroupView later = group(asked.group());
+        if (!later.leader().equals(asked.node())
+                || later.detail().status().term() != asked.term()) {
+            throw new CommandException(
+                    Exit.REFUSED, "the leader has changed or cannot be reached", true);
+        }
+        return waits.stream().filter(wait -> wait.node().equals(node)).findFirst();
     }
 
     /** Returns how the comparison of its state keeps a learner from a vote, if it does. */
