@@ -341,6 +341,10 @@ public final class AdminCoordinator {
 
     private void onOutcome(long id, ReplicaId from, ProposalReply reply) {
         boolean leads = reply.outcome() != ProposalReply.Outcome.NOT_LEADER;
+        Pending pending = changes().get(id);
+        if (!leads && pending != null && reply.id() != pending.nextRequest().id()) {
+            return; // it refuses an earlier attempt, and says nothing about the overdue one
+        }
         if (!changes().acceptReply(id, from, leads ? reply.term() : 0)) {
             return;
         }
@@ -362,8 +366,8 @@ public final class AdminCoordinator {
         }
         pending.isOverdue = true;
         LOG.warn(
-                "{}: the change {} goes ahead without the learner's comparison, because the call would"
-                        + " time out. Keep the other replicas until the new voter is ready. To wait"
+                "{}: the change {} no longer waits for the learner's comparison, because the call would"
+                        + " time out. Keep the other replicas until that one is ready. To wait"
                         + " for the comparison, use addVoter and awaitVoter",
                 replica.group(),
                 pending.request.change().steps());
