@@ -7,7 +7,9 @@ import dev.lockstep.raft.core.role.Leader;
 import dev.lockstep.raft.core.role.RaftState;
 import dev.lockstep.raft.core.role.RoleManager;
 import dev.lockstep.raft.model.HardState;
+import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.ReplicaId;
+import java.util.List;
 
 /**
  * Checks the core after every step when assertions are enabled: both the current state and its
@@ -94,9 +96,13 @@ final class Invariants {
                         + state.log.last();
         assert !leader.isQuiescent() || leader.isIdle()
                 : state.env.self() + " is quiescent with pending work";
-        for (ReplicaId member : state.configurations.membership().replicas()) {
-            assert member.equals(state.env.self()) || leader.followers().of(member) != null
-                    : "member " + member + " is not tracked";
+        Membership members = state.configurations.membership();
+        for (List<ReplicaId> part :
+                List.of(members.voters(), members.outgoing(), members.learners())) {
+            for (ReplicaId member : part) {
+                assert member.equals(state.env.self()) || leader.followers().of(member) != null
+                        : "member " + member + " is not tracked";
+            }
         }
         for (Progress follower : leader.followers()) {
             assert follower.matchHasNotGoneBack()

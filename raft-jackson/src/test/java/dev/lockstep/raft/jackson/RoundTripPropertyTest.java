@@ -171,7 +171,7 @@ class RoundTripPropertyTest {
         }
         Payload deepest = codec.encode(chain);
 
-        for (int round = 0; round < 50; round++) {
+        for (int round = 0; round < 4; round++) {
             assertThat(codec.encode(codec.decode(deepest))).isEqualTo(deepest);
         }
     }

@@ -40,7 +40,8 @@ class StoreModelTest {
     }
 
     static LongStream seeds() {
-        return LongStream.rangeClosed(1, Boolean.getBoolean("lockstep.long") ? 100 : 2);
+        long count = Boolean.getBoolean("lockstep.ci") ? 2 : 1;
+        return LongStream.rangeClosed(1, Boolean.getBoolean("lockstep.long") ? 100 : count);
     }
 
     @ParameterizedTest

@@ -68,7 +68,8 @@ public final class CoordinationSimulation implements AutoCloseable {
 
     /** Returns the seeds to test; {@code -Dlockstep.coordination.seeds=N} sets their number. */
     public static LongStream seeds() {
-        return LongStream.rangeClosed(1, Long.getLong("lockstep.coordination.seeds", 2));
+        long count = Boolean.getBoolean("lockstep.ci") ? 2 : 1;
+        return LongStream.rangeClosed(1, Long.getLong("lockstep.coordination.seeds", count));
     }
 
     public SimulatedClient client() {

@@ -182,9 +182,10 @@ class PromotionSimulationTest {
 
     /** Returns whether the node gets a vote within the time, under writes. */
     private boolean votesWithin(String node, long millis) {
-        for (long passed = 0; passed < millis; passed += 100) {
+        long step = millis > 60_000 ? 1_000 : 100;
+        for (long passed = 0; passed < millis; passed += step) {
             var unused = group.on("n1").propose(ONE);
-            pass(100);
+            pass(step);
             Membership members = group.on("n1").members().membership();
             if (members.isVoter(members.on(NodeId.of(node)))) {
                 return true;
