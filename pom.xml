@@ -119,6 +119,9 @@
         <lockstep.ci>false</lockstep.ci>
         <!-- JVMs that run test classes at the same time. Each loads and compiles the same classes again. -->
         <lockstep.forks>1</lockstep.forks>
+        <!-- Threads that do so in one JVM, which is cheaper. Tests that touch JVM-wide state then need @Isolated. -->
+        <lockstep.concurrent>false</lockstep.concurrent>
+        <lockstep.threads>2</lockstep.threads>
         <!-- True with -Plong; tests read the system property of the same name. -->
         <lockstep.long>false</lockstep.long>
         <!-- JUnit tags: "slow" tests run with CI=true or -Plong, "long" tests with -Plong only. -->
@@ -129,9 +132,9 @@
         <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
         <!-- The checks profile turns it on. -->
         <spotless.check.skip>true</spotless.check.skip>
-        <!-- Failsafe does not read skipTests. -->
         <skipTests>false</skipTests>
-        <skipITs>${skipTests}</skipITs>
+        <!-- Only raft-harness has a quick *IT class. Elsewhere Failsafe would start a JVM to find no test. -->
+        <skipITs>true</skipITs>
     </properties>
 
     <dependencyManagement>
@@ -231,7 +234,7 @@
             </dependency>
             <dependency>
                 <groupId>com.tngtech.archunit</groupId>
-                <artifactId>archunit-junit5</artifactId>
+                <artifactId>archunit</artifactId>
                 <version>${archunit.version}</version>
             </dependency>
             <dependency>
@@ -385,6 +388,20 @@
                     <configuration>
                         <useModulePath>false</useModulePath>
                         <forkCount>${lockstep.forks}</forkCount>
+                        <properties>
+                            <!--
+                              On a ForkJoinPool, a test that waits for a future could run another test.
+                              The order mixes the packages, so that some tests compute while others wait.
+                            -->
+                            <configurationParameters>
+                                junit.jupiter.execution.parallel.enabled=${lockstep.concurrent}
+                                junit.jupiter.execution.parallel.mode.classes.default=concurrent
+                                junit.jupiter.execution.parallel.config.executor-service=worker_thread_pool
+                                junit.jupiter.execution.parallel.config.strategy=fixed
+                                junit.jupiter.execution.parallel.config.fixed.parallelism=${lockstep.threads}
+                                junit.jupiter.testclass.order.default=org.junit.jupiter.api.ClassOrderer$DisplayName
+                            </configurationParameters>
+                        </properties>
                         <enableAssertions>true</enableAssertions>
                         <trimStackTrace>false</trimStackTrace>
                         <statelessTestsetInfoReporter>
@@ -762,6 +779,7 @@
             </modules>
             <properties>
                 <lockstep.ci>true</lockstep.ci>
+                <skipITs>${skipTests}</skipITs>
                 <excludedGroups>long</excludedGroups>
             </properties>
         </profile>
@@ -786,6 +804,7 @@
             </modules>
             <properties>
                 <lockstep.ci>true</lockstep.ci>
+                <skipITs>${skipTests}</skipITs>
                 <lockstep.long>true</lockstep.long>
                 <excludedGroups/>
                 <argLine>-XX:+UseSerialGC</argLine>
@@ -896,6 +915,18 @@
             </properties>
         </profile>
         <profile>
+            <!-- Tags that are chosen with -DexcludedGroups apply to *IT classes too. -->
+            <id>chosen-tags</id>
+            <activation>
+                <property>
+                    <name>excludedGroups</name>
+                </property>
+            </activation>
+            <properties>
+                <skipITs>${skipTests}</skipITs>
+            </properties>
+        </profile>
+        <profile>
             <!-- A test named with -Dit.test runs whatever its tag. -->
             <id>named-integration-test</id>
             <activation>
@@ -905,6 +936,7 @@
             </activation>
             <properties>
                 <excludedGroups/>
+                <skipITs>${skipTests}</skipITs>
             </properties>
         </profile>
     </profiles>

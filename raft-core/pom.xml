@@ -17,7 +17,8 @@
 
     <properties>
         <!-- No other module can be built meanwhile. -->
-        <lockstep.forks>4</lockstep.forks>
+        <lockstep.concurrent>true</lockstep.concurrent>
+        <lockstep.threads>6</lockstep.threads>
     </properties>
 
     <dependencies>
@@ -27,7 +28,7 @@
         </dependency>
         <dependency>
             <groupId>com.tngtech.archunit</groupId>
-            <artifactId>archunit-junit5</artifactId>
+            <artifactId>archunit</artifactId>
             <scope>test</scope>
         </dependency>
         <dependency>

@@ -18,6 +18,7 @@
     <properties>
         <!-- Whole clusters of processes, which have deadlines to keep. -->
         <lockstep.forks>2</lockstep.forks>
+        <skipITs>${skipTests}</skipITs>
     </properties>
 
     <dependencies>

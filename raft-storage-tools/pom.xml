@@ -15,11 +15,6 @@
     <name>Lockstep Raft storage tools</name>
     <description>The command lockstep-storage: looks into the directory of a host that is down, checks it, backs it up, restores it, and recovers a group that has lost its quorum.</description>
 
-    <properties>
-        <!-- Starting more JVMs would cost more than it saves. -->
-        <lockstep.forks>2</lockstep.forks>
-    </properties>
-
     <dependencies>
         <dependency>
             <groupId>dev.lockstep</groupId>

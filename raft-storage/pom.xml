@@ -17,7 +17,7 @@
 
     <properties>
         <!-- No other module can be built meanwhile. -->
-        <lockstep.forks>2</lockstep.forks>
+        <lockstep.concurrent>true</lockstep.concurrent>
     </properties>
 
     <dependencies>

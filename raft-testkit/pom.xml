@@ -17,7 +17,7 @@
 
     <properties>
         <!-- Simulations are bound by the CPU. -->
-        <lockstep.forks>2</lockstep.forks>
+        <lockstep.concurrent>true</lockstep.concurrent>
     </properties>
 
     <dependencies>

@@ -40,6 +40,7 @@
         <lockstep.released>268aebce4e7213c096eeb7f768c297079300e2c0</lockstep.released>
         <!-- Whole clusters of processes, which have deadlines to keep. -->
         <lockstep.forks>2</lockstep.forks>
+        <skipITs>${skipTests}</skipITs>
         <!-- Test dependencies only: japicmp's own libraries need not converge. -->
         <enforcer.skip>true</enforcer.skip>
     </properties>

@@ -25,9 +25,11 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Waits on the host's threads: those that would deadlock fail, and the others succeed. */
 @Timeout(60)
+@Isolated
 class BlockingCallbackTest {
     private static final Payload ONE = Payload.of(1);
 

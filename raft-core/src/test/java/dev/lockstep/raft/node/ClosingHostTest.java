@@ -29,10 +29,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** A closing host transfers leadership, finishes accepted requests, and never waits forever. */
 @Timeout(180)
 @Tag("slow")
+@Isolated
 class ClosingHostTest {
     private static final List<NodeId> ALONE = List.of(NodeId.of("n1"));
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);

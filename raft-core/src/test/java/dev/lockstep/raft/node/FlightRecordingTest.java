@@ -18,9 +18,11 @@ import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** The events that a host writes to a flight recording. */
 @Timeout(60)
+@Isolated
 class FlightRecordingTest {
     private static final List<String> NAMES =
             List.of("Election", "Leadership", "LogSync", "Snapshot", "LoopStall");

@@ -20,9 +20,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Health checks, errors and log messages while a cluster is being set up. */
 @Timeout(60)
+@Isolated
 class StartupDiagnosticsTest {
     private static final Payload ONE = Payload.of(1);
     private static final RaftOptions FAST =

@@ -14,8 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "directories cannot be synced")
+@Isolated
 class FileSnapshotDurabilityTest {
     @Test
     void restoreSyncsEveryFileAndEveryNewName(@TempDir Path temporary) throws Throwable {

@@ -11,12 +11,14 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
 /**
  * Whole clusters under the faults of their seeds; a failing test's message says how to replay it.
  */
 @Tag("simulation")
+@Isolated
 class RaftSimulationTest {
     private static final int SEEDS = Boolean.getBoolean("lockstep.long") ? 1_200 : 250;
 

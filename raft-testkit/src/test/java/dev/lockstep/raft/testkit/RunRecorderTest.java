@@ -25,8 +25,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 @Tag("slow")
+@Isolated
 class RunRecorderTest {
     private static final Pattern CLOCK_ENTRY = Pattern.compile("\"(\\w+)\":(\\d+)");
     private static final FaultPlan PLAN =

@@ -22,8 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "directories cannot be synced")
+@Isolated
 class BackupFileDurabilityTest {
     private static final NodeId NODE = NodeId.of("n1");
     private static final BackupHeader HEADER =

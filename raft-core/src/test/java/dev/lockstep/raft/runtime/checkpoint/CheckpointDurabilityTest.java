@@ -31,9 +31,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Checks that a checkpoint's contents are durable before whatever names them. */
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "directories cannot be synced")
+@Isolated
 class CheckpointDurabilityTest {
     private static final GroupId GROUP = GroupId.of("g");
     private static final int MIB = 1 << 20;

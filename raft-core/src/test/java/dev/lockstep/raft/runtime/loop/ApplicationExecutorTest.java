@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
+@Isolated
 class ApplicationExecutorTest {
     private final LoggedLines lines = new LoggedLines(ApplicationExecutor.class);
     private final List<ManualLoop> begun = new ArrayList<>();

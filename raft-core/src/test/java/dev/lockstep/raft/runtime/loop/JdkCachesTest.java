@@ -8,7 +8,9 @@ import java.lang.reflect.Constructor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnJre;
 import org.junit.jupiter.api.condition.JRE;
+import org.junit.jupiter.api.parallel.Isolated;
 
+@Isolated
 class JdkCachesTest {
     public record Key(String name) {}
 

@@ -12,8 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Stall detection, with loops and a clock that the test advances. */
+@Isolated
 class LoopWatchTest {
     private static final long SECOND = 1_000_000_000L;
 

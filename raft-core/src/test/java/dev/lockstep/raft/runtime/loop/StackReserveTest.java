@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.runtime.LoggedLines;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
+@Isolated
 class StackReserveTest {
     @Test
     void runtimeThatRefusesGeneratedClassesSkipsTheCheckAndWarnsOnce() {

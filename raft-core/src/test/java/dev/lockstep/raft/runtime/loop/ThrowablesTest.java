@@ -7,8 +7,10 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.lang.reflect.Proxy;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.Logger;
 
+@Isolated
 final class ThrowablesTest {
     @Test
     void loggerThatCannotBeLinkedIsReportedOnStandardError() {

@@ -7,7 +7,9 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.runtime.LoggedLines;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
+@Isolated
 class ClockOffsetWarningTest {
     @Test
     void lastingOffsetIsLoggedEveryTenMinutes() {

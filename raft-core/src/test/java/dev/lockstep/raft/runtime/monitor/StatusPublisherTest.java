@@ -17,8 +17,10 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.MDC;
 
+@Isolated
 class StatusPublisherTest {
     private static final GroupId GROUP = GroupId.of("g");
     private static final NodeId NODE = NodeId.of("n1");

@@ -62,8 +62,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** A group's lifecycle on one loop, with an unguarded listener. */
+@Isolated
 class GroupOpenerTest {
     private static final NodeId NODE = NodeId.of("n1");
     private static final RaftOptions OPTIONS = RaftOptions.defaults();

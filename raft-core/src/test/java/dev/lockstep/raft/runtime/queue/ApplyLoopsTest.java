@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
+@Isolated
 class ApplyLoopsTest {
     private final List<ManualLoop> begun = new ArrayList<>();
     private final List<String> done = new ArrayList<>();

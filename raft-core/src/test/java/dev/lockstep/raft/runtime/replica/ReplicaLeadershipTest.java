@@ -15,8 +15,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** What a leader does while it is quiescent, and what remains when it has closed. */
+@Isolated
 class ReplicaLeadershipTest {
     private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(20);
 

@@ -18,7 +18,9 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
+@Isolated
 class GroupTurnTest {
     private final ManualLoop loop = new ManualLoop();
     private final List<String> done = new ArrayList<>();

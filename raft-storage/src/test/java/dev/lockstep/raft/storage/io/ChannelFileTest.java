@@ -22,8 +22,10 @@ import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** A file of a real directory: what interrupts do to it, and what it leaves open. */
+@Isolated
 class ChannelFileTest {
     private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
     private static final int BYTES = 1 << 20;

@@ -15,8 +15,10 @@ import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Other processes are in {@link DirectoryLockIT}. */
+@Isolated
 class DirectoryLockTest {
     @TempDir Path directory;
 

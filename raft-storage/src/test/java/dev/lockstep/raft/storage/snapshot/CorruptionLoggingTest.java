@@ -21,9 +21,11 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
 /** What the log of a host says of damage, which may touch thousands of groups at once. */
+@Isolated
 class CorruptionLoggingTest {
     private final CrashDisk disk = new CrashDisk();
 

@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.platform.engine.DiscoverySelector;
@@ -35,6 +36,7 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
 /** Each defect in a plug-in fails a contract test, with a message that states the rule. */
 @Tag("slow")
+@Isolated
 class BrokenPluginsTest {
     enum Defect {
         NO_FSYNC(

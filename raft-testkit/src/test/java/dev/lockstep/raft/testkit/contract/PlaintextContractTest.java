@@ -10,9 +10,11 @@ import dev.lockstep.raft.transport.netty.NettyTransport;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
 @Tag("slow")
+@Isolated
 class PlaintextContractTest extends TransportContract {
     static final NettyOptions SMALL_FRAMES =
             NettyOptions.defaults().with().maxFrameBytes(2 << 20).build();

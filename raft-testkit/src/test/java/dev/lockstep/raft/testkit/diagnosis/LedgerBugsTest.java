@@ -27,10 +27,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 @Tag("slow")
+@Isolated
 class LedgerBugsTest {
     private static SimulationOf simulation(Supplier<Ledger> ledger) {
         return RaftSimulation.of(ledger).commands(Ledger::command).questions(Ledger::question);

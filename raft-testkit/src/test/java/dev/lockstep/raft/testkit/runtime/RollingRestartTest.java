@@ -23,8 +23,10 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Restarts the nodes one at a time while a client keeps writing. */
+@Isolated
 class RollingRestartTest {
     private static final long ELECTION_MILLIS = RaftOptions.defaults().electionTimeout().toMillis();
 

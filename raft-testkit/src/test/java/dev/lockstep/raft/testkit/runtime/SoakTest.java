@@ -29,12 +29,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Runs load while hosts are killed, restarted and isolated, with Netty's leak detection on every
  * buffer. The live heap must not grow. {@code -Dlockstep.soak=600} lets it run for ten minutes.
  */
 @Tag("slow")
+@Isolated
 class SoakTest {
     private static final int SECONDS =
             Integer.getInteger("lockstep.soak", Boolean.getBoolean("lockstep.long") ? 30 : 10);

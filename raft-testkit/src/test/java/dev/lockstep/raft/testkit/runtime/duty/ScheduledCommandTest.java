@@ -37,11 +37,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 @Tag("simulation")
+@Isolated
 class ScheduledCommandTest {
     private static final Payload OTHER = Payload.of("other");
     private static final Duration MONTH = Duration.ofDays(30);

@@ -39,7 +39,9 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
+@Isolated
 class SessionQuotaSimulationTest {
     private static final List<NodeId> NODES =
             List.of(NodeId.of("n1"), NodeId.of("n2"), NodeId.of("n3"));

@@ -32,12 +32,14 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Many groups on hosts whose core loops get too little CPU, in simulated time. */
 @Tag("slow")
 @Tag("simulation")
+@Isolated
 class ElectionStormTest {
     private static final int GROUPS = 100;
     private static final long SECOND = 1_000_000_000;

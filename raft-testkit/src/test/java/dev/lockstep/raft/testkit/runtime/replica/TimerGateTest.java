@@ -24,11 +24,13 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Timers whose command {@code validateProposed} refuses, as a version gate or for clients. */
+@Isolated
 class TimerGateTest {
     private static final Codec<String> TEXT = Codec.of(Payload::of, Payload::asString);
 
