@@ -24,9 +24,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** A JVM error stops the host with its true cause, ends every future, and loses no write. */
 @Timeout(60)
+@Isolated // Awaitility reports any uncaught exception to the tests that are waiting
 class JvmErrorTest {
     private static final Payload ONE = Payload.of(1);
 
