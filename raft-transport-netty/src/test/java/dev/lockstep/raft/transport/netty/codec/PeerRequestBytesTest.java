@@ -130,6 +130,15 @@ class PeerRequestBytesTest {
         assertThat(lines).containsExactlyElementsOf(Files.readAllLines(FRAMES));
     }
 
+    @Test
+    void bothFormsOfAPromotionNameOneChange() {
+        var plain = new PeerRequest.Change(9, MembershipChange.builder().promote("n2").build());
+        PeerRequest.Change waiting = plain.awaitingComparison();
+
+        assertThat(waiting.id()).isEqualTo(0x8000_0000_0000_0009L);
+        assertThat(List.of(plain.changeId(), waiting.changeId())).containsOnly(9L);
+    }
+
     private static String hex(Message message) {
         return HexFormat.of().formatHex(new Codec().encode(new Envelope(1, SENDER, message)));
     }
