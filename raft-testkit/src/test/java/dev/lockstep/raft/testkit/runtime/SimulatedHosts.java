@@ -1,5 +1,6 @@
 package dev.lockstep.raft.testkit.runtime;
 
+import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.node.RaftGroup;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /** Three simulated hosts of one group, each of which can restart with another release. */
 public final class SimulatedHosts {
@@ -37,11 +39,16 @@ public final class SimulatedHosts {
     private final Map<String, SimulatedDisk> disks = new HashMap<>();
     private final Map<String, RaftHost> hosts = new HashMap<>();
     private int boots;
-    private boolean dropsAttributes;
+    private UnaryOperator<Message> rewrite;
 
     /** Keeps the hosts that start from now on from telling their versions. */
     public void dropAttributes() {
-        dropsAttributes = true;
+        rewrite = RewritingTransport::likeFirstRelease;
+    }
+
+    /** Gives the hosts that start from now on a {@link RewritingTransport}. */
+    public void rewriteMessages(UnaryOperator<Message> rewrite) {
+        this.rewrite = rewrite;
     }
 
     /** Starts or restarts a host, which is a witness if it has no state machine. */
@@ -60,7 +67,10 @@ public final class SimulatedHosts {
                         .storage(
                                 FileStorage.on(disk.mount(), time.random().fork("boot " + boots))
                                         .withSegmentBytes(64 << 10))
-                        .transport(dropsAttributes ? new SilentTransport(transport) : transport)
+                        .transport(
+                                rewrite == null
+                                        ? transport
+                                        : new RewritingTransport(transport, rewrite))
                         .workers(process)
                         .clock(clock)
                         .seed(boots);

@@ -3,10 +3,13 @@ package dev.lockstep.raft.testkit.runtime.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.RaftOptions;
@@ -30,6 +33,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -487,6 +491,47 @@ class PromotionSimulationTest {
 
     private static CompletableFuture<Configuration> promote(SimulatedHosts hosts, String caller) {
         return hosts.on(caller).changeMembers(MembershipChange.builder().promote("n4").build());
+    }
+
+    /** Repeats the last refusal in place of a promotion's result, and loses all later replies. */
+    private static final class LateRefusal implements UnaryOperator<Message> {
+        private ProposalReply refusal;
+        boolean repeated;
+
+        @Override
+        public Message apply(Message message) {
+            if (!(message instanceof ProposalReply reply)) {
+                return message;
+            }
+            if (repeated) {
+                return null;
+            }
+            if (reply.outcome() == ProposalReply.Outcome.NOT_LEADER) {
+                refusal = reply;
+            } else {
+                repeated = refusal != null && reply.id() == (refusal.id() & Long.MAX_VALUE);
+            }
+            return repeated ? refusal : reply;
+        }
+    }
+
+    @Test
+    void lateRefusalDoesNotReportACommittedPromotionAsNotDone() {
+        SimulatedHosts hosts = new SimulatedHosts();
+        sleeper = hosts.sleeper();
+        LateRefusal network = new LateRefusal();
+        hosts.rewriteMessages(network);
+        SimulatedHosts.NODES.forEach(node -> startHost(hosts, node));
+        hosts.lead("n1");
+        hosts.await(hosts.on("n1").propose(ONE));
+        hashMillis = 35_000;
+        addLearner(hosts);
+
+        var promotion = promote(hosts, "n2");
+
+        assertThatThrownBy(() -> hosts.await(promotion)).hasCauseInstanceOf(OutcomeUnknown.class);
+        assertThat(network.repeated).isTrue();
+        assertThat(hosts.on("n1").members().membership().voters()).hasSize(4);
     }
 
     @Test

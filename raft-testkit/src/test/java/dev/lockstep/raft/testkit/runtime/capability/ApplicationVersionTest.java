@@ -20,7 +20,7 @@ import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.testkit.disk.SimulatedDisk;
 import dev.lockstep.raft.testkit.net.MessageCodec;
 import dev.lockstep.raft.testkit.net.SimulatedNetwork;
-import dev.lockstep.raft.testkit.runtime.SilentTransport;
+import dev.lockstep.raft.testkit.runtime.RewritingTransport;
 import dev.lockstep.raft.testkit.sim.MachineClock;
 import dev.lockstep.raft.testkit.sim.SchedulingDelays;
 import dev.lockstep.raft.testkit.sim.SimulatedProcess;
@@ -85,7 +85,8 @@ class ApplicationVersionTest {
                 .storage(storage(node))
                 .transport(
                         withoutAttributes.contains(node)
-                                ? new SilentTransport(transport)
+                                ? new RewritingTransport(
+                                        transport, RewritingTransport::likeFirstRelease)
                                 : transport)
                 .workers(process)
                 .clock(clock)

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.testkit.runtime;
 
 import dev.lockstep.raft.message.AttributesReply;
+import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.RequestChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
@@ -9,9 +10,19 @@ import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.Transport;
 import java.io.IOException;
+import java.util.function.UnaryOperator;
 
-/** Answers no request for attributes, and lets no change await a comparison, like release 0.1. */
-public record SilentTransport(Transport carrier) implements Transport {
+/** Replaces each outgoing message, or loses it if the function returns null. */
+public record RewritingTransport(Transport carrier, UnaryOperator<Message> rewrite)
+        implements Transport {
+    /** Answers no request for attributes, and lets no change await a comparison. */
+    public static Message likeFirstRelease(Message message) {
+        if (message instanceof RequestChange request) {
+            return new RequestChange(request.id() & Long.MAX_VALUE, request.change());
+        }
+        return message instanceof AttributesReply ? null : message;
+    }
+
     @Override
     public void start(HostIdentity identity, Peers peers, Receiver receiver) throws IOException {
         carrier.start(identity, peers, receiver);
@@ -24,11 +35,9 @@ public record SilentTransport(Transport carrier) implements Transport {
 
     @Override
     public boolean send(NodeId to, Envelope envelope) {
-        if (envelope.message() instanceof RequestChange request) {
-            var plain = new RequestChange(request.id() & Long.MAX_VALUE, request.change());
-            return carrier.send(to, new Envelope(envelope.group(), envelope.from(), plain));
-        }
-        return envelope.message() instanceof AttributesReply || carrier.send(to, envelope);
+        Message message = rewrite.apply(envelope.message());
+        return message == null
+                || carrier.send(to, new Envelope(envelope.group(), envelope.from(), message));
     }
 
     @Override
