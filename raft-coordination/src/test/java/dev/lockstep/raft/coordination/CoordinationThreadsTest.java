@@ -5,14 +5,20 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.ForwardingGroupClient;
 import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.spi.CallTracer;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import java.lang.reflect.Proxy;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the client on its own threads, which the simulations replace. */
 @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -50,6 +56,49 @@ class CoordinationThreadsTest {
         assertThatThrownBy(lock::lock).isInstanceOf(NotDone.class);
         next.get().close();
         assertThat(member.lock("a").isLocked()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void spanOfAWriteEndsAsItsCallerSeesIt(boolean cancelsFirst) {
+        CompletableFuture<RaftSession> session = new CompletableFuture<>();
+        CompletableFuture<Throwable> outcome = new CompletableFuture<>();
+        GroupClient traced =
+                new ForwardingGroupClient(member.group()) {
+                    @Override
+                    protected GroupClient wrap(GroupClient view) {
+                        return view;
+                    }
+
+                    @Override
+                    public CompletableFuture<RaftSession> openSession() {
+                        return session;
+                    }
+
+                    @Override
+                    public CallTracer callTracer() {
+                        return (group, operation, name) -> outcome::complete;
+                    }
+                };
+        NotDone refusal = new NotDone(NotDone.Reason.CLOSED, "no session");
+        Runnable refuse =
+                () -> {
+                    session.completeExceptionally(refusal);
+                    var unused = outcome.join();
+                };
+        try (Coordination client = Coordination.connect(traced)) {
+            CompletableFuture<Long> write = client.atomicLong("n").addAndGetAsync(1);
+            if (cancelsFirst) {
+                // This stage runs before the client's own.
+                var unused = write.whenComplete((value, failure) -> refuse.run());
+                write.cancel(false);
+                assertThat(outcome.join()).isInstanceOf(CancellationException.class);
+            } else {
+                refuse.run();
+                assertThat(outcome.join()).isSameAs(refusal);
+                assertThatThrownBy(write::join).hasCause(refusal);
+            }
+        }
     }
 
     @Test

@@ -211,9 +211,22 @@ public final class Connection {
         CompletableFuture<T> result = new CompletableFuture<>();
         CallTracer.Span span = startSpan("propose", null);
         CompletableFuture<T> copy =
-                expose(ending(span, result), () -> span.end(new CancellationException()));
+                span.equals(CallTracer.Span.NONE) ? expose(result) : exposeTraced(result, span);
         var write = new SessionChannel.Write<>(lastSucceeded.get(), command, decode, result, copy);
         dispatch(() -> session.submit(write, true));
+        return copy;
+    }
+
+    /**
+     * Exposes a write, which can fail as abandoned before the stages of its caller's future run.
+     */
+    private <T> CompletableFuture<T> exposeTraced(
+            CompletableFuture<T> write, CallTracer.Span span) {
+        CompletableFuture<T> ended = new CompletableFuture<>();
+        CompletableFuture<T> copy = expose(ended, () -> span.end(new CancellationException()));
+        CallTracer.Span unlessAbandoned =
+                failure -> span.end(copy.isDone() ? new CancellationException() : failure);
+        when(ending(unlessAbandoned, write), ended::complete, ended::completeExceptionally);
         return copy;
     }
 

@@ -16,6 +16,7 @@ import dev.lockstep.raft.spi.ReadLevel;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -110,11 +111,12 @@ class TracedGroup extends ForwardingGroupClient {
             Consumer<T> unclaimed) {
         Executor context = tracer.captureContext();
         CompletableFuture<T> response = request.newIncompleteFuture();
+        AtomicBoolean relayed = new AtomicBoolean();
         // The span is still open here only if the caller has completed the future itself.
         var unused =
                 response.whenComplete(
                         (value, failure) -> {
-                            if (!request.isDone()) {
+                            if (!relayed.get()) {
                                 span.end(failure == null ? new CancellationException() : failure);
                             }
                         });
@@ -122,7 +124,11 @@ class TracedGroup extends ForwardingGroupClient {
                 request,
                 response,
                 (value, failure) -> {
+                    if (failure != null && response.isDone()) {
+                        return; // an abandoned request can fail before the stage above has run
+                    }
                     span.end(failure);
+                    relayed.set(true);
                     context.execute(
                             () -> {
                                 if (failure != null) {
