@@ -357,11 +357,13 @@ public final class RaftCluster implements AutoCloseable {
      */
     public void waitUntil(String what, BooleanSupplier done) {
         if (!environment.waitUntil(done, WAIT_TIMEOUT)) {
+            String misuse = environment.misuse();
             throw new AssertionError(
                     "condition not met within "
                             + WAIT_TIMEOUT.toSeconds()
                             + " seconds: "
                             + what
+                            + (misuse == null ? "" : ". The hosts were closed, because " + misuse)
                             + ". Cluster state:"
                             + this);
         }

@@ -326,7 +326,11 @@ final class SimulatedEnvironment implements Environment {
 
     @Override
     public String diagnostics() {
-        return "the simulation ran with the seed " + seed + "; last events:\n" + time.recent();
+        return thread.waitAdvice()
+                + "the simulation ran with the seed "
+                + seed
+                + "; last events:\n"
+                + time.recent();
     }
 
     @Override

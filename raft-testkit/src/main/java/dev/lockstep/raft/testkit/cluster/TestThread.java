@@ -5,7 +5,6 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -34,6 +33,7 @@ final class TestThread {
     private final Runnable stuck;
     private final long watchdogMillis;
     private final ReentrantLock turn = new ReentrantLock();
+    private final BlockedWaitDetector detector = new BlockedWaitDetector();
 
     /** The thread that holds the lock; null if it is free or held by the watchdog. */
     private volatile @Nullable Thread user;
@@ -76,7 +76,7 @@ final class TestThread {
         this.stuck = stuck;
         this.time = time;
         this.watchdogMillis = look.toMillis();
-        scheduleWatchdog(0);
+        scheduleWatchdog();
     }
 
     /** Begins a call into the cluster; {@link #leave} ends it. */
@@ -184,6 +184,11 @@ final class TestThread {
         return blocked;
     }
 
+    /** Returns advice for a failed test that waited long without being released, or nothing. */
+    String waitAdvice() {
+        return !blocked && detector.sawLongWait() ? "if a wait timed out: " + STUCK + "; " : "";
+    }
+
     void close() {
         enter();
         closed = true;
@@ -194,20 +199,18 @@ final class TestThread {
      * Schedules the watchdog. Without it, a wait that does not advance virtual time, such as {@code
      * CompletableFuture.allOf(...).join()}, would block forever.
      */
-    private void scheduleWatchdog(long turnsBefore) {
+    private void scheduleWatchdog() {
         CompletableFuture.delayedExecutor(watchdogMillis, TimeUnit.MILLISECONDS)
-                .execute(() -> checkBlocked(turnsBefore));
+                .execute(this::checkBlocked);
     }
 
-    private void checkBlocked(long turnsBefore) {
-        long now = turnsBefore;
+    private void checkBlocked() {
         if (turn.tryLock()) {
             try {
                 if (closed) {
                     return;
                 }
-                now = turns;
-                if (now == turnsBefore && last != null && waitsForFuture(last)) {
+                if (last != null && detector.check(last, turns, !pending.isEmpty())) {
                     blocked = true; // first, because the released test reads it
                     failAll();
                     stuck.run();
@@ -217,16 +220,7 @@ final class TestThread {
                 turn.unlock();
             }
         }
-        scheduleWatchdog(now);
-    }
-
-    private static boolean waitsForFuture(Thread thread) {
-        return thread.getState() != Thread.State.RUNNABLE
-                && Arrays.stream(thread.getStackTrace())
-                        .anyMatch(
-                                frame ->
-                                        frame.getClassName()
-                                                .equals(CompletableFuture.class.getName()));
+        scheduleWatchdog();
     }
 
     private void failAll() {

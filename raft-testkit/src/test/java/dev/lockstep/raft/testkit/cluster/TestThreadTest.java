@@ -1,5 +1,6 @@
 package dev.lockstep.raft.testkit.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.NodeId;
@@ -34,6 +35,8 @@ class TestThreadTest {
         assertThatThrownBy(() -> CompletableFuture.allOf(ask(), ask()).join())
                 .hasRootCauseInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("wait with RaftCluster.join");
+        assertThat(thread.wasBlocked()).isTrue();
+        assertThat(thread.waitAdvice()).isEmpty();
     }
 
     @Test
