@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
  * Decides from periodic checks whether a test waits for a future that needs virtual time to pass.
  *
  * <p>A future does not show what it depends on, and correct tests also wait for real work, as when
- * a store deletes its files. So only a wait that could be for a call is reported early.
+ * a store deletes its files. So only a long wait while a call is pending is reported early.
  */
 final class BlockedWaitDetector {
-    /** At the watchdog's interval, these take as long as {@link RaftCluster#waitUntil} waits. */
+    /** 30 seconds at the watchdog's interval, like the limit on a real cluster's waits. */
     static final int MAX_WAITING_CHECKS = 15;
 
     private long lastTurns;
@@ -33,12 +33,13 @@ final class BlockedWaitDetector {
         boolean waits =
                 thread.getState() != Thread.State.RUNNABLE
                         && contains(stack, CompletableFuture.class);
-        // A method of the cluster waits here only for a state machine that it creates or closes.
         Object blocker =
-                waits && !contains(stack, RaftCluster.class)
-                        ? LockSupport.getBlocker(thread)
-                        : null;
-        waitingChecks = waits && turns == lastTurns ? waitingChecks + 1 : 0;
+                waits && !opensOrClosesStore(stack) ? LockSupport.getBlocker(thread) : null;
+        if (turns != lastTurns) {
+            waitingChecks = 0;
+        } else if (waits) {
+            waitingChecks++;
+        }
         boolean isLongWait = waitingChecks > 0 && blocker != null && blocker.equals(lastBlocker);
         lastTurns = turns;
         lastBlocker = blocker;
@@ -51,6 +52,15 @@ final class BlockedWaitDetector {
     /** Returns whether one wait has spanned two checks, which may explain a test's timeout. */
     boolean sawLongWait() {
         return sawLongWait;
+    }
+
+    /**
+     * The cluster's methods wait in real time only for the state machines that they create or
+     * close.
+     */
+    private static boolean opensOrClosesStore(StackTraceElement[] stack) {
+        return contains(stack, RaftCluster.class)
+                || Arrays.stream(stack).anyMatch(frame -> frame.getMethodName().equals("close"));
     }
 
     private static boolean contains(StackTraceElement[] stack, Class<?> type) {

@@ -204,7 +204,7 @@ final class TestThread {
                 .execute(this::checkBlocked);
     }
 
-    private void checkBlocked() {
+    void checkBlocked() {
         if (turn.tryLock()) {
             try {
                 if (closed) {

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.lockstep.raft.testkit.machines.Sum;
+import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
@@ -22,9 +24,10 @@ class BlockedWaitDetectorTest {
     private CompletableFuture<Sum> awaited = new CompletableFuture<>();
 
     @AfterEach
-    void close() {
+    void close() throws InterruptedException {
         endWait();
         executor.shutdown();
+        assertThat(executor.awaitTermination(1, TimeUnit.MINUTES)).isTrue();
     }
 
     private void beginWait() {
@@ -92,6 +95,33 @@ class BlockedWaitDetectorTest {
         for (int check = 0; check < 4 * MAX_WAITING_CHECKS; check++) {
             assertThat(detector.check(thread, 1 + check / 2, check % 2 == 0)).isFalse();
         }
+    }
+
+    @Test
+    void watchdogLeavesATestWithoutPendingCallsAndKeepsAdvice() {
+        TestThread test = new TestThread(new VirtualTime(1), () -> {}, Duration.ofDays(1));
+        beginWait(
+                work -> {
+                    test.enter();
+                    test.leave();
+                    work.join();
+                });
+        test.checkBlocked();
+        assertThat(test.waitAdvice()).isEmpty();
+        test.checkBlocked();
+        assertThat(test.wasBlocked()).isFalse();
+        assertThat(test.waitAdvice()).contains("RaftCluster.join");
+    }
+
+    @Test
+    void slowCloseIsReportedOnlyAtTheLimit() {
+        record Store(CompletableFuture<?> deletion) {
+            void close() {
+                deletion.join();
+            }
+        }
+        beginWait(deletion -> new Store(deletion).close());
+        assertThat(reportingCheck(true, () -> {})).isEqualTo(1 + MAX_WAITING_CHECKS);
     }
 
     @Test

@@ -1,6 +1,8 @@
 package dev.lockstep.raft.testkit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
 import ch.qos.logback.classic.Level;
@@ -272,6 +274,23 @@ class RaftClusterExtensionTest {
         List<Throwable> failures = failures(StuckFixture.class);
         assertThat(failures).hasSize(1);
         assertThat(evidence(failures.get(0))).contains("wait with RaftCluster.join");
+    }
+
+    @Test
+    @Timeout(60)
+    @Tag("slow")
+    void timeoutAfterAReleaseSaysWhyTheHostsAreClosed() {
+        try (RaftCluster cluster = RaftCluster.simulated(1, 1)) {
+            ReplicatedGroup<Sum> sum = cluster.open("sum", Sum::new);
+            assertThatThrownBy(CompletableFuture.allOf(sum.on("n1").awaitLeader())::join)
+                    .hasMessageContaining("wait with RaftCluster.join");
+            // The watchdog holds the cluster until it has closed the hosts.
+            await().untilAsserted(
+                            () ->
+                                    assertThatThrownBy(sum::leader)
+                                            .hasMessageContaining(
+                                                    "The hosts were closed, because virtual time"));
+        }
     }
 
     static class WrongFixture {
