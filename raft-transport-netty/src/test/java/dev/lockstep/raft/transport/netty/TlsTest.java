@@ -13,6 +13,7 @@ import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -111,7 +112,8 @@ class TlsTest extends LeakChecked {
         byte[] bytes = new byte[20 << 20];
         new Random(1).nextBytes(bytes);
         assertThat(n1.send("n2", Samples.append("n1", 2, Payload.wrap(bytes)))).isTrue();
-        n2.awaitReceived(2);
+        // The JDK's cipher needs seconds of CPU without the optimizing compiler.
+        await().atMost(Duration.ofMinutes(1)).until(() -> n2.received.size() >= 2);
         assertThat(n2.received.get(1)).isEqualTo(Samples.append("n1", 2, Payload.wrap(bytes)));
         assertThat(n1.refusals).isEmpty();
         assertThat(n2.refusals).isEmpty();
@@ -398,7 +400,8 @@ class TlsTest extends LeakChecked {
             unknown.send(HandshakeFrames.magic(), RawPeer.hello(Samples.identity("n2", 1), "n1"));
             unknown.awaitEnd();
         } catch (IOException refused) {
-            assertThat(refused).isInstanceOf(SSLException.class);
+            // In TLS 1.3, the host can close the socket before the peer has read its alert.
+            assertThat(refused).isInstanceOfAny(SSLException.class, SocketException.class);
         }
         n1.awaitEvent("refused null");
         assertThat(n1.refusals.get(0).code()).isEqualTo(Fault.Code.PEER_AUTH_FAILED);
@@ -413,14 +416,17 @@ class TlsTest extends LeakChecked {
         n1.awaitEvent("connected n2");
         n2.awaitEvent("connected n1");
         TlsOptions n3 = authority.issue("n3");
-        try (RawPeer garbage = dial(n1, n3);
-                RawPeer oversize = dial(n1, n3);
-                RawPeer dripping = dial(n1, n3)) {
+        // One at a time, so that no peer's timeout runs during the handshake of another.
+        try (RawPeer garbage = dial(n1, n3)) {
             garbage.send("GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-            oversize.send(HandshakeFrames.magic(), new byte[] {127, 0, 0, 0});
-            dripping.send(HandshakeFrames.magic());
             garbage.awaitEnd();
+        }
+        try (RawPeer oversize = dial(n1, n3)) {
+            oversize.send(HandshakeFrames.magic(), new byte[] {127, 0, 0, 0});
             oversize.awaitEnd();
+        }
+        try (RawPeer dripping = dial(n1, n3)) {
+            dripping.send(HandshakeFrames.magic());
             dripping.awaitEnd();
         }
         assertThat(n1.counters().malformed()).isEqualTo(1);
