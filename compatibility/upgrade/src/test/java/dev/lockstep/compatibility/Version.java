@@ -133,7 +133,13 @@ record Version(List<Path> jars, boolean isMixed) {
     static void lockstep(List<String> words) {
         StringWriter text = new StringWriter();
         PrintWriter out = new PrintWriter(text);
-        int exit = Main.run(Map.of(), out, out, words.toArray(String[]::new));
+        String[] arguments = words.toArray(String[]::new);
+        int exit = Main.run(Map.of(), out, out, arguments);
+        // A transfer ends after one election timeout, which a stall of the disk can outlast.
+        if (words.get(0).equals("transfer")
+                && text.toString().contains("transfer was not confirmed")) {
+            exit = Main.run(Map.of(), out, out, arguments);
+        }
         assertThat(exit).as("%s printed:%n%s", words, text).isZero();
     }
 }

@@ -44,11 +44,16 @@ final class ReadinessWatch {
         healthy.forEach(
                 (node, host) -> {
                     for (String reason : host.health().notReady()) {
-                        if (!isElection(reason)) {
+                        if (!isElection(reason) && !isDiskStall(reason)) {
                             fail("the healthy host %s is not ready: %s", node, reason);
                         }
                     }
                 });
+    }
+
+    /** A real disk can stall while other tests use it, and the host is right to report that. */
+    private boolean isDiskStall(String reason) {
+        return !simulated && reason.startsWith("loop log has been blocked ");
     }
 
     private boolean isElection(String reason) {

@@ -109,8 +109,7 @@ class ScheduledBackupsTest {
         try {
             Path good = start("backups/data", "a");
             Path other = Files.write(volume.resolve("other"), new byte[16 << 20]);
-            nanos.addAndGet(INTERVAL.toNanos());
-            SOON.until(() -> status().lastFailure() != null);
+            awaitFailureOfNextSet();
             assertThat(status().lastFailure())
                     .contains("storage, which needs 16 MiB", "backup.keep");
             try (Backup backup = host.group("a").backup().join()) {
@@ -236,8 +235,7 @@ class ScheduledBackupsTest {
         cluster.start("n2", directory.resolve("n2")).open("a", new Counter());
         Path good = start("n1", "a");
         cluster.host("n2").close();
-        nanos.addAndGet(INTERVAL.toNanos());
-        SOON.until(() -> status().lastFailure() != null);
+        awaitFailureOfNextSet();
         assertThat(status().lastGoodSet()).isEqualTo(good);
         assertThat(status().age()).isEqualTo(INTERVAL);
     }
@@ -260,8 +258,7 @@ class ScheduledBackupsTest {
         Path good = status().lastGoodSet();
         voter.close();
         voter.stopped().join();
-        nanos.addAndGet(INTERVAL.toNanos());
-        SOON.until(() -> status().lastFailure() != null);
+        awaitFailureOfNextSet();
         assertThat(status().lastGoodSet()).isEqualTo(good);
     }
 
@@ -364,8 +361,27 @@ class ScheduledBackupsTest {
 
     private Path nextSet() {
         Path previous = status().lastGoodSet();
-        nanos.addAndGet(INTERVAL.toNanos());
-        return awaitSetOtherThan(previous);
+        return SOON.until(
+                        () -> makeDue(previous),
+                        s -> s.lastGoodSet() != null && !s.lastGoodSet().equals(previous))
+                .lastGoodSet();
+    }
+
+    private void awaitFailureOfNextSet() {
+        Path previous = status().lastGoodSet();
+        SOON.until(() -> makeDue(previous).lastFailure() != null);
+    }
+
+    /**
+     * Ages a set on the monotonic clock. Call it repeatedly: after a slow start, the schedule reads
+     * the age once more from the wall clock, which stands still.
+     */
+    private BackupStatus makeDue(Path set) {
+        BackupStatus status = status();
+        if (set.equals(status.lastGoodSet()) && status.age().compareTo(INTERVAL) < 0) {
+            nanos.addAndGet(INTERVAL.toNanos());
+        }
+        return status;
     }
 
     private Path awaitSetOtherThan(Path previous) {

@@ -100,8 +100,8 @@ class ShardsCommandTest {
         }
         run("transfer n2 -g s-0-of-4").fails(3, "lockstep drain");
         assertThat(shards("n1").status().version()).isOne();
-        run("reset n2 --group s-0-of-4").prints("is a voter again");
-        run("reset n3 --group s-directory").prints("is a voter again");
+        reset("n2", "s-0-of-4").prints("is a voter again");
+        reset("n3", "s-directory").prints("is a voter again");
         run("drain n1").prints("leads no group");
         run("drain n1 --undo").prints("may lead again");
 
@@ -315,6 +315,13 @@ class ShardsCommandTest {
         http.setRequestProperty("Content-Type", "application/json");
         http.getOutputStream().write(body.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
         return http.getResponseCode();
+    }
+
+    /** Reruns once if the transfer off the node timed out, as it does while the disk stalls. */
+    private Run reset(String node, String group) {
+        String command = "reset " + node + " --group " + group;
+        Run first = run(command);
+        return first.err().contains("transfer was not confirmed") ? run(command) : first;
     }
 
     private Run run(String words, Object... more) {

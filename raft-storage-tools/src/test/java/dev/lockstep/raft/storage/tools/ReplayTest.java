@@ -459,8 +459,9 @@ class ReplayTest {
                             n1.open("g", new Sum()),
                             n2.open("g", wrongAt(2)),
                             n3.open("g", new Sum()));
+            RaftSession session = groups.get(0).openSession().get(); // retries after an election
             for (int i = 0; i < 4; i++) {
-                add(groups.get(0), i + 1);
+                session.propose(Payload.of(i + 1)).get();
                 for (RaftGroup group : groups) {
                     group.read(Payload.of(0)).get();
                 }
