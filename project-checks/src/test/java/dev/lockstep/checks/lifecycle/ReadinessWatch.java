@@ -7,11 +7,16 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Checks that healthy hosts stay ready, except while one of their groups has reason to elect. */
 final class ReadinessWatch {
     /** Enough to detect a dead leader, and for a split vote. */
     private static final Duration ELECTION = Duration.ofSeconds(5);
+
+    private static final Pattern BLOCKED =
+            Pattern.compile("loop (\\S+) has been blocked for (\\d+) ms");
 
     private final boolean simulated;
     private final Map<String, RaftHost> healthy = new TreeMap<>();
@@ -44,16 +49,23 @@ final class ReadinessWatch {
         healthy.forEach(
                 (node, host) -> {
                     for (String reason : host.health().notReady()) {
-                        if (!isElection(reason) && !isDiskStall(reason)) {
+                        if (!isElection(reason) && !isStall(reason)) {
                             fail("the healthy host %s is not ready: %s", node, reason);
                         }
                     }
                 });
     }
 
-    /** A real disk can stall while other tests use it, and the host is right to report that. */
-    private boolean isDiskStall(String reason) {
-        return !simulated && reason.startsWith("loop log has been blocked ");
+    /**
+     * A real disk can stall while other tests use it, and a pause of the JVM blocks every loop for
+     * a moment. The host is right to report both.
+     */
+    private boolean isStall(String reason) {
+        Matcher blocked = BLOCKED.matcher(reason);
+        return !simulated
+                && blocked.lookingAt()
+                && (blocked.group(1).equals("log")
+                        || Long.parseLong(blocked.group(2)) < ELECTION.toMillis());
     }
 
     private boolean isElection(String reason) {

@@ -37,6 +37,8 @@ class ResetCommandTest {
                         RaftOptions.defaults()
                                 .with()
                                 .heartbeatInterval(Duration.ofMillis(30))
+                                // A pause of this length fails a transfer.
+                                .electionTimeout(Duration.ofSeconds(3))
                                 .build(),
                         NODES);
         for (String node : NODES) {

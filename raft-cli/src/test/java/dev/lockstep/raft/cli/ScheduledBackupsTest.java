@@ -229,11 +229,10 @@ class ScheduledBackupsTest {
 
     @Test
     void hostWithoutAQuorumTakesNoSet() throws IOException {
-        RaftOptions options =
-                RaftOptions.defaults().with().proposalTimeout(Duration.ofSeconds(1)).build();
-        cluster = new CounterCluster("c", options, List.of("n1", "n2"));
+        cluster = new CounterCluster("c", RaftOptions.defaults(), List.of("n1", "n2"));
         cluster.start("n2", directory.resolve("n2")).open("a", new Counter());
         Path good = start("n1", "a");
+        host.changeOptions(Map.of("proposal-timeout", "1s"), List.of());
         cluster.host("n2").close();
         awaitFailureOfNextSet();
         assertThat(status().lastGoodSet()).isEqualTo(good);

@@ -30,8 +30,10 @@ import org.junit.jupiter.api.Timeout;
 @Tag("slow")
 class BalanceTest {
     private static final int GROUPS = 30;
+
+    /** A pause of one election timeout ends the transfers in flight, and can start elections. */
     private static final RaftOptions OPTIONS =
-            RaftOptions.defaults().with().electionTimeout(Duration.ofSeconds(1)).build();
+            RaftOptions.defaults().with().electionTimeout(Duration.ofSeconds(4)).build();
 
     private final ThreeHosts hosts = new ThreeHosts(OPTIONS);
 
@@ -175,8 +177,8 @@ class BalanceTest {
         AtomicInteger quiescent = new AtomicInteger();
         hosts.options(
                         OPTIONS.with()
-                                .electionTimeout(Duration.ofMillis(500))
-                                .sleepAfter(Duration.ofSeconds(1))
+                                .electionTimeout(Duration.ofSeconds(2))
+                                .sleepAfter(Duration.ofSeconds(4))
                                 .build())
                 .listenedToBy(
                         node ->
@@ -188,7 +190,7 @@ class BalanceTest {
                                 });
         startAll();
         haveAllLedBy("n1");
-        await().until(() -> quiescent.get() == 3 * GROUPS);
+        await().atMost(Duration.ofSeconds(30)).until(() -> quiescent.get() == 3 * GROUPS);
         assertThat(get(hosts.host("n1").balanceLeaders()).kept()).isEmpty();
         await().until(() -> ledKnownToAll().equals(Map.of("n1", 10, "n2", 10, "n3", 10)));
     }

@@ -28,6 +28,8 @@ class FrozenLeaderTest {
             new ThreeHosts(
                             RaftOptions.defaults()
                                     .with()
+                                    // After a pause of this length, the change is refused.
+                                    .electionTimeout(Duration.ofSeconds(2))
                                     .proposalTimeout(Duration.ofSeconds(20))
                                     .build())
                     .through(Freezable::new);

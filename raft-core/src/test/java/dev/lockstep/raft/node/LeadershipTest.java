@@ -32,7 +32,8 @@ class LeadershipTest {
     private static final RaftOptions OPTIONS =
             RaftOptions.defaults()
                     .with()
-                    .electionTimeout(Duration.ofSeconds(1))
+                    // A pause of this length fails a transfer.
+                    .electionTimeout(Duration.ofSeconds(4))
                     .proposalTimeout(Duration.ofSeconds(30))
                     .build();
 

@@ -124,7 +124,6 @@ class RemovedGroupTest {
     @Test
     @Tag("slow")
     void removalFailsAsNotDoneWhileTheStateMachineHangs() throws Exception {
-        cluster.options(OPTIONS.with().proposalTimeout(Duration.ofMillis(1500)).build());
         RaftHost host = cluster.startAlone("n1");
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch free = new CountDownLatch(1);
@@ -144,11 +143,14 @@ class RemovedGroupTest {
         RaftGroup group = host.open("alone", List.of(NodeId.of("n1")), hanging);
         CompletableFuture<Payload> unusedResponse = group.propose(Payload.of(1));
         begun.await();
+        cluster.shortenProposalTimeout("n1");
         group.close();
         assertThatThrownBy(() -> get(host.removeThoughMember("alone")))
                 .hasCauseInstanceOf(NotDone.class)
                 .hasMessageContaining("still running");
+        await().until(() -> host.group("alone") == null);
         assertThat(host.unopened()).hasSize(1);
+        cluster.restoreProposalTimeout("n1");
         free.countDown();
         get(host.removeThoughMember("alone"));
         assertThat(host.unopened()).isEmpty();

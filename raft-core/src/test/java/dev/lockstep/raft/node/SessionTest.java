@@ -82,7 +82,8 @@ class SessionTest {
 
     @Test
     void commandWhoseResponseIsLostIsRetriedAndTakesEffectOnce() throws Exception {
-        startAll(OPTIONS);
+        // A follower that is elected after a pause needs no response.
+        startAll(OPTIONS.with().electionTimeout(Duration.ofSeconds(2)).build());
         RaftSession session = get(cluster.on(cluster.follower()).openSession());
         AtomicInteger lost = new AtomicInteger(2);
         copies = message -> message instanceof ProposalReply && lost.getAndDecrement() > 0 ? 0 : 1;

@@ -29,11 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StoppedGroupTest {
     private static final List<NodeId> ALONE = List.of(NodeId.of("n1"));
 
-    /** Short timeouts, so that a hung task is abandoned soon. */
-    private static final RaftOptions OPTIONS =
-            RaftOptions.defaults().with().proposalTimeout(Duration.ofSeconds(1)).build();
-
-    private final ThreeHosts cluster = new ThreeHosts(OPTIONS);
+    private final ThreeHosts cluster = new ThreeHosts(RaftOptions.defaults());
     private final Hang hang = new Hang();
     private RaftHost host;
 
@@ -61,6 +57,7 @@ class StoppedGroupTest {
         RaftGroup group = host.open("sum", ALONE, slow);
         CompletableFuture<Payload> unusedResponse = group.propose(Payload.of(1));
         hang.awaitBegun();
+        cluster.shortenProposalTimeout("n1"); // the hung call is abandoned after it
         group.close();
         assertThatThrownBy(() -> host.open("sum", ALONE, new SumMachine()))
                 .isInstanceOf(IllegalStateException.class)
@@ -105,6 +102,7 @@ class StoppedGroupTest {
         Payload unusedResponse = get(first.propose(Payload.of(1)));
         CompletableFuture<Long> unusedSnapshot = first.snapshot();
         hang.awaitBegun();
+        cluster.shortenProposalTimeout("n1"); // the hung write is abandoned after it
         first.close();
         for (RaftGroup other : List.of(second, third)) {
             other.close();
@@ -147,8 +145,10 @@ class StoppedGroupTest {
         Payload unusedResponse = get(first.propose(Payload.of(1)));
         CompletableFuture<Long> unusedSnapshot = first.snapshot();
         hang.awaitBegun();
+        cluster.shortenProposalTimeout("n1");
         first.close();
         await().atMost(Duration.ofSeconds(30)).until(() -> host.group("sum") == null);
+        cluster.restoreProposalTimeout("n1");
         RaftGroup again = host.open("sum", ALONE, new SumMachine());
         assertThat(get(again.propose(Payload.of(1))).asLong()).isEqualTo(before + 2);
         hang.end();

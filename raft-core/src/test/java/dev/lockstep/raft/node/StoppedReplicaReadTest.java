@@ -31,8 +31,9 @@ class StoppedReplicaReadTest {
         cluster.close();
     }
 
-    private RaftGroup openHanging(Duration proposalTimeout) throws Exception {
-        cluster.options(RaftOptions.defaults().with().proposalTimeout(proposalTimeout).build());
+    private RaftGroup openHanging() throws Exception {
+        cluster.options(
+                RaftOptions.defaults().with().proposalTimeout(Duration.ofMinutes(10)).build());
         SumMachine hanging =
                 new SumMachine() {
                     @Override
@@ -42,7 +43,6 @@ class StoppedReplicaReadTest {
                     }
                 };
         RaftGroup group = cluster.startAlone("n1").open("sum", hanging);
-        get(group.awaitReady()); // else a short timeout can end the proposal during bootstrap
         CompletableFuture<Payload> unusedSum = group.propose(Payload.of(1));
         hang.awaitBegun();
         return group;
@@ -56,7 +56,7 @@ class StoppedReplicaReadTest {
 
     @Test
     void haltedReplicaServesLocalReadsWhileItRefusesOtherRequests() throws Exception {
-        RaftGroup group = openHanging(Duration.ofMinutes(10));
+        RaftGroup group = openHanging();
         CompletableFuture<Payload> before = group.read(Payload.EMPTY, ReadLevel.LOCAL);
         failDisk(group);
         CompletableFuture<Payload> after = group.read(Payload.EMPTY, ReadLevel.LOCAL);
@@ -71,8 +71,9 @@ class StoppedReplicaReadTest {
     @Test
     @Tag("slow")
     void localReadEndsAtItsDeadlineIfTheStateMachineHangs() throws Exception {
-        RaftGroup group = openHanging(Duration.ofSeconds(1));
+        RaftGroup group = openHanging();
         failDisk(group);
+        cluster.shortenProposalTimeout("n1");
         assertThatThrownBy(() -> get(group.read(Payload.EMPTY, ReadLevel.LOCAL)))
                 .hasCauseInstanceOf(NotDone.class)
                 .hasMessageContaining("before its deadline");

@@ -199,6 +199,18 @@ final class ThreeHosts implements AutoCloseable {
         return node.equals(NODES.get(0)) ? NODES.get(1) : NODES.get(0);
     }
 
+    /**
+     * Lets requests time out soon. Use it only around the steps that must time out: the tests share
+     * a JVM, whose garbage collection can pause any other step for as long.
+     */
+    void shortenProposalTimeout(String node) {
+        host(node).changeOptions(Map.of("proposal-timeout", "1s"), List.of());
+    }
+
+    void restoreProposalTimeout(String node) {
+        host(node).changeOptions(Map.of(), List.of("proposal-timeout"));
+    }
+
     void cut(String node) {
         network.cut(NodeId.of(node));
     }

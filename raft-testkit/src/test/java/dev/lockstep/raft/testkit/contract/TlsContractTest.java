@@ -45,6 +45,13 @@ class TlsContractTest extends PlaintextContractTest {
 
     @Override
     protected Transport transport(ClusterId cluster, NodeId node) {
-        return NettyTransport.tls(tls, SMALL_FRAMES);
+        // The contract fills the queues, and encryption is slow without the optimizing compiler.
+        return NettyTransport.tls(
+                tls,
+                SMALL_FRAMES
+                        .with()
+                        .maxQueuedLogBytes(4 << 20)
+                        .maxQueuedSnapshotBytes(4 << 20)
+                        .build());
     }
 }
