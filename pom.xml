@@ -132,6 +132,8 @@
         <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
         <!-- The checks profile turns it on. -->
         <spotless.check.skip>true</spotless.check.skip>
+        <!-- A commit whose unchanged files Spotless skips. -->
+        <lockstep.formatted/>
         <skipTests>false</skipTests>
         <!-- Only raft-harness has a quick *IT class. Elsewhere Failsafe would start a JVM to find no test. -->
         <skipITs>true</skipITs>
@@ -503,6 +505,7 @@
                             </format>
                         </formats>
                         <lineEndings>UNIX</lineEndings>
+                        <ratchetFrom>${lockstep.formatted}</ratchetFrom>
                     </configuration>
                     <executions>
                         <execution>

@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Opens snapshots, logs and backups that hold a release's version 2 KV data. */
 class KvDataIT {
@@ -35,8 +35,12 @@ class KvDataIT {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
+    static List<Release> releases() {
+        return Release.SECOND.andLater();
+    }
+
     @ParameterizedTest
-    @EnumSource(names = "FIRST", mode = EnumSource.Mode.EXCLUDE)
+    @MethodSource("releases")
     void dataDirectoryOpensAfterACrashAndItsBackupRestores(Release release) throws Exception {
         Version released = release.version();
         Version current = Version.current();

@@ -3,7 +3,6 @@ package dev.lockstep.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -12,8 +11,7 @@ import java.util.regex.Pattern;
 /** Extracts names from reference pages and help texts. */
 final class Names {
     /** The releases whose names are compared. */
-    static final List<Release> RELEASES =
-            List.copyOf(EnumSet.range(Release.THIRD, Release.latest()));
+    static final List<Release> RELEASES = Release.THIRD.andLater();
 
     private Names() {}
 

@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -26,6 +27,14 @@ enum Release {
 
     static Release latest() {
         return values()[values().length - 1];
+    }
+
+    /** Returns this release and the later ones, or for a sample only this one and the latest. */
+    List<Release> andLater() {
+        return List.copyOf(
+                Boolean.getBoolean("lockstep.sample")
+                        ? EnumSet.of(this, latest())
+                        : EnumSet.range(this, latest()));
     }
 
     /**

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.TestFactory;
 class GroupRestoreTest {
     @TestFactory
     List<DynamicTest> groupWithoutAFullReplicaIsRestoredAndTheOthersKeepTheirWrites() {
-        return Matrix.real(List.of(SetUp.values()), GroupRestoreTest::restore);
+        return Matrix.real(Matrix.setUps(), GroupRestoreTest::restore);
     }
 
     private static void restore(Site site, RealMachines machines) throws IOException {

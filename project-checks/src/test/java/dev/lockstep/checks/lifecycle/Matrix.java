@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -54,6 +55,13 @@ final class Matrix {
             Integer.getInteger(
                     "lockstep.lifecycle.seeds", Boolean.getBoolean("lockstep.long") ? 3 : 1);
 
+    /** A sample omits these. The others still have every layout and every application. */
+    private static final Set<SetUp> OMITTED =
+            Boolean.getBoolean("lockstep.sample")
+                    ? Set.of(
+                            SetUp.THREE_HOSTS_JSON, SetUp.WITNESS_ROCKSDB, SetUp.FIVE_HOSTS_ROCKSDB)
+                    : Set.of();
+
     /** A cell mostly waits: for RocksDB's syncs or, on real hosts, for elections and backups. */
     private static final int PARALLEL_CELLS = 3;
 
@@ -73,7 +81,9 @@ final class Matrix {
 
     private record Cell(String name, Body body) {}
 
-    /** Runs in virtual time. A plain build runs only the given set-up, and CI all of its kind. */
+    /**
+     * Runs in virtual time. A plain build runs only the given set-up, and CI others of its kind.
+     */
     static List<DynamicTest> simulated(SetUp sample, Scenario scenario) {
         return simulated(ofKind(sample), SimulatedMachines::new, scenario);
     }
@@ -89,7 +99,11 @@ final class Matrix {
     }
 
     private static List<SetUp> ofKind(SetUp sample) {
-        return ALL ? setUps(sample.isSharded()) : List.of(sample);
+        return ALL
+                ? Stream.concat(Stream.of(sample), setUps(sample.isSharded()).stream())
+                        .distinct()
+                        .toList()
+                : List.of(sample);
     }
 
     private static List<DynamicTest> simulated(
@@ -118,8 +132,13 @@ final class Matrix {
         return start(selected(setUps).stream().map(setUp -> realCell(setUp, scenario)).toList());
     }
 
+    /** Returns the set-ups for a scenario that fits all of them. */
+    static List<SetUp> setUps() {
+        return Stream.of(SetUp.values()).filter(setUp -> !OMITTED.contains(setUp)).toList();
+    }
+
     private static List<SetUp> setUps(boolean sharded) {
-        return Stream.of(SetUp.values()).filter(setUp -> setUp.isSharded() == sharded).toList();
+        return setUps().stream().filter(setUp -> setUp.isSharded() == sharded).toList();
     }
 
     private static List<SetUp> selected(List<SetUp> setUps) {
