@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -78,6 +79,7 @@ class CoordinationUpgradeIT {
     }
 
     @Test
+    @Tag("extended")
     void rollingUpgradeKeepsEveryStructure() throws Exception {
         restart("n1", current, "n3"); // a released leader sends its snapshot to this version
         restart("n3", released, "n1"); // and the other way round

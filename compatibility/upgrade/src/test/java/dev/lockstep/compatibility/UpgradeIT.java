@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -104,6 +105,7 @@ class UpgradeIT {
     }
 
     @Test
+    @Tag("extended")
     void rollingUpgradeLosesNothing() throws Exception {
         ScriptedNode first = nodes.get(0);
         ScriptedNode last = nodes.get(2);

@@ -60,6 +60,7 @@ class DockerBackendIT {
     }
 
     @Test
+    @Tag("extended")
     void historiesAreValidUnderFaults() throws Exception {
         Harness.builder(SERVER, KvClient::new)
                 .backend(backend)

@@ -75,6 +75,7 @@ class ProcessBackendIT {
 
     @Test
     @Tag("slow")
+    @Tag("extended")
     void diskFaultsCombineWithPausesAndKills() throws Exception {
         ScriptedCluster cluster = extension.cluster();
         Cluster backend = cluster.backend();
@@ -104,6 +105,7 @@ class ProcessBackendIT {
 
     @Test
     @Tag("slow")
+    @Tag("extended")
     void crashOfTheLeaderIsReportedAndTheOthersContinue() throws Exception {
         ScriptedCluster cluster = extension.cluster();
         try (RecordedLoad load = cluster.startLoad()) {
