@@ -265,13 +265,7 @@ public final class LogBenchmark {
 
     private Path fresh(String name) throws IOException {
         Path home = directory.resolve(name);
-        if (Files.exists(home)) {
-            try (Stream<Path> files = Files.walk(home)) {
-                for (Path file : files.sorted((a, b) -> b.compareTo(a)).toList()) {
-                    Files.delete(file);
-                }
-            }
-        }
+        DiskUsage.delete(home);
         return Files.createDirectories(home);
     }
 

@@ -20,16 +20,13 @@ import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.storage.tools.Replay;
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +38,6 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -63,13 +59,11 @@ class ClusterCommandsTest {
     private static final String RESTORE = "storage restore --yes --cluster new --node m1 --into";
     @TempDir Path directory;
 
-    private final List<Socket> portHolders = new ArrayList<>();
+    private final HeldPorts ports = new HeldPorts();
 
     @AfterEach
     void stopAll() throws IOException {
-        for (Socket holder : portHolders) {
-            holder.close();
-        }
+        ports.close();
         for (String node : List.copyOf(hosts.keySet())) {
             stop(node);
         }
@@ -323,15 +317,9 @@ class ClusterCommandsTest {
         run("status --wait").prints("healthy");
     }
 
-    /** Only Linux lets a host listen on a port that another socket holds across its restarts. */
     private void reserve(String node) throws IOException {
-        Socket holder = new Socket();
-        portHolders.add(holder);
-        holder.setReuseAddress(true);
-        holder.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-        peers.putIfAbsent(node, node + "=127.0.0.1:" + holder.getLocalPort());
-        if (!OS.LINUX.isCurrentOs()) {
-            holder.close();
+        if (!peers.containsKey(node)) {
+            peers.put(node, ports.next(node));
         }
     }
 
@@ -341,6 +329,7 @@ class ClusterCommandsTest {
 
     private void start(String node, Path data, String... groups) throws IOException {
         reserve(node);
+        ports.letHostsListen();
         RaftHost host =
                 RaftHost.builder()
                         .cluster("test")
