@@ -28,7 +28,8 @@ import org.junit.jupiter.api.DynamicTest;
  *   <li>Every full replica has applied each acknowledged write once, and no refused write. No
  *       answer is wrong.
  *   <li>Healthy hosts stay ready. They may lack a leader for 5 s after a member stops or leaves.
- *       Real hosts have no such limit, because a busy machine can cause an election.
+ *       Real hosts have no such limit, because a busy machine can cause an election. They may also
+ *       report a stalled disk, or a loop that is blocked for as long as a short pause of the JVM.
  *   <li>At the steps that a scenario names, each host reports exactly the expected findings, and at
  *       the end none.
  *   <li>Shards end with even replicas and leaders, and no host keeps the log or store of a shard
@@ -36,9 +37,10 @@ import org.junit.jupiter.api.DynamicTest;
  * </ul>
  *
  * <p>{@link LifecycleTest}, {@link DeployTest} and {@link ShardsLifecycleTest} run on simulated
- * hosts under load. {@link RecoveryTest} and {@link ShardsRecoveryTest} use real hosts and the
- * {@code lockstep} command. {@link FullDiskTest} fills a tmpfs under real hosts, in three of the
- * set-ups. {@link VersionSwitchTest} changes an effect and an encoding.
+ * hosts under load. {@link RecoveryTest}, {@link GroupRestoreTest} and {@link ShardsRecoveryTest}
+ * use real hosts and the {@code lockstep} command. {@link FullDiskTest} fills a tmpfs under real
+ * hosts, in three of the set-ups. {@link VersionSwitchTest} changes an effect and an encoding, and
+ * {@link ReplacementDeployTest} deploys onto new hosts.
  *
  * <p>To add a scenario, write a method over a {@link Site}, and pass it to {@link #simulated} or
  * {@link #real}. The matrix checks the voters, data, readiness and findings afterwards. {@link

@@ -15,6 +15,12 @@ final class ReadinessWatch {
     /** Enough to detect a dead leader, and for a split vote. */
     private static final Duration ELECTION = Duration.ofSeconds(5);
 
+    /**
+     * A host takes a pause of up to two stall timeouts for a block, and its probe may be half a
+     * timeout older.
+     */
+    private static final Duration PAUSE = Duration.ofMillis(2500);
+
     private static final Pattern BLOCKED =
             Pattern.compile("loop (\\S+) has been blocked for (\\d+) ms");
 
@@ -65,7 +71,7 @@ final class ReadinessWatch {
         return !simulated
                 && blocked.lookingAt()
                 && (blocked.group(1).equals("log")
-                        || Long.parseLong(blocked.group(2)) < ELECTION.toMillis());
+                        || Long.parseLong(blocked.group(2)) <= PAUSE.toMillis());
     }
 
     private boolean isElection(String reason) {

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
  * the probes, and the other loops take over while it is blocked. Health checks only read the
  * result.
  *
- * <p>Each watched loop is probed twice per stall timeout, and a pause of the whole process is not
- * blamed on any. Snapshot, query and receive loops are expected to be slow and are not watched;
+ * <p>Each watched loop is probed twice per stall timeout, and a long pause of the whole process is
+ * not blamed on any. Snapshot, query and receive loops are expected to be slow and are not watched;
  * neither are simulated loops.
  */
 public final class LoopWatch {
