@@ -27,7 +27,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs commands on several groups, and restores their backups, with two scripted nodes. */
-@Tag("slow")
 class AllGroupsTest {
     private static final int PAGE_SIZE = 2;
 
@@ -60,6 +59,7 @@ class AllGroupsTest {
     }
 
     @Test
+    @Tag("slow")
     void groupIsSavedFromAnotherNodeIfTheFirstFails() {
         refused.add("n1 a");
         truncated.add("n1 b");
@@ -69,6 +69,7 @@ class AllGroupsTest {
     }
 
     @Test
+    @Tag("slow")
     void failedGroupIsNamedAndTheOthersAreSaved() {
         refused.addAll(List.of("n1 b", "n2 b"));
         Run run = run("backup --all-groups --json", set).fails(3, "group b", "incomplete");
@@ -95,6 +96,7 @@ class AllGroupsTest {
     }
 
     @Test
+    @Tag("slow")
     void closedGroupCanBeLeftOutExplicitly() {
         roles.put("b", "CLOSED");
         backUp().fails(3, "--except b");
@@ -103,6 +105,7 @@ class AllGroupsTest {
     }
 
     @Test
+    @Tag("slow")
     void groupOfADeadNodeIsNamed() {
         moreStatus = ",'unreportedGroups':['d'],'unaskedNodes':['n3']";
         backUp().fails(3, "group d", "n3 could not be asked");
@@ -110,6 +113,7 @@ class AllGroupsTest {
     }
 
     @Test
+    @Tag("slow")
     void nodesThatCannotListEveryGroupAreReportedAgainByTheRestore() {
         older = true;
         moreStatus = ",'unaskedNodes':['n3']";
@@ -149,6 +153,7 @@ class AllGroupsTest {
     }
 
     @Test
+    @Tag("slow")
     void restoreRefusesAnythingButTheSet() throws IOException {
         backUp().prints("is complete");
         restore(file("a"), file("b")).fails(3, "the backup of c is missing");
@@ -164,6 +169,7 @@ class AllGroupsTest {
     }
 
     @Test
+    @Tag("slow")
     void setWithoutAManifestRestoresWithAWarning() throws IOException {
         backUp().prints("is complete");
         Files.delete(set.resolve("backup-set.manifest"));

@@ -39,7 +39,6 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the schedule on real hosts and files. Its clock moves only when a test moves it. */
-@Tag("slow")
 class ScheduledBackupsTest {
     private static final Duration INTERVAL = Duration.ofMillis(500);
     private static final ConditionFactory SOON =
@@ -76,6 +75,7 @@ class ScheduledBackupsTest {
     }
 
     @Test
+    @Tag("slow")
     void retentionKeepsTheNewestSetsAndFilesThatItDidNotWrite() throws IOException {
         Path first = start("data", "a");
         Path note = Files.writeString(first.resolve("other.backup"), "not the schedule's");
@@ -92,6 +92,7 @@ class ScheduledBackupsTest {
     }
 
     @Test
+    @Tag("slow")
     void lowerKeepFreesSpaceBeforeTheNextSet() throws IOException {
         start("data", "a");
         Path newest = nextSet();
@@ -102,6 +103,7 @@ class ScheduledBackupsTest {
     }
 
     @Test
+    @Tag("slow")
     @EnabledOnOs(OS.LINUX)
     void backupsLeaveTheSpaceThatTheLogNeeds() throws Exception {
         String[] mount = {"mount", "-t", "tmpfs", "-o", "size=32m", "tmpfs", volume.toString()};
@@ -129,6 +131,7 @@ class ScheduledBackupsTest {
     }
 
     @Test
+    @Tag("slow")
     void restartKeepsTheAgeAndTheSchedule() throws IOException {
         Path first = start("data", "a");
         host.close();
@@ -140,6 +143,7 @@ class ScheduledBackupsTest {
     }
 
     @Test
+    @Tag("slow")
     void clockThatIsSetBackNeitherStopsBackupsNorExpiresTheNewest() throws IOException {
         Path first = start("data", "a");
         wall.addAndGet(-Duration.ofDays(365).toMillis());
@@ -153,6 +157,7 @@ class ScheduledBackupsTest {
     }
 
     @Test
+    @Tag("slow")
     void clusterThatWasCreatedAgainLeavesTheOldSets() throws IOException {
         Path old = start("data", "a");
         host.close();
@@ -165,6 +170,7 @@ class ScheduledBackupsTest {
     }
 
     @Test
+    @Tag("slow")
     void lastSetWithAGroupThatTheHostHasLostIsKept() throws IOException {
         start("data", "a", "b");
         SOON.until(() -> BackupSet.verify(nextSet()).size() == 2);
@@ -189,6 +195,7 @@ class ScheduledBackupsTest {
     }
 
     @Test
+    @Tag("slow")
     void closedGroupFailsTheSetAndNoGoodSetIsDeleted() throws IOException {
         start("data", "a", "b");
         SOON.until(() -> BackupSet.verify(nextSet()).size() == 2);
@@ -210,6 +217,7 @@ class ScheduledBackupsTest {
     }
 
     @Test
+    @Tag("slow")
     void exceptedGroupIsLeftOutAndTheRestoreSaysSo() throws IOException {
         host =
                 cluster.start(
@@ -228,6 +236,7 @@ class ScheduledBackupsTest {
     }
 
     @Test
+    @Tag("slow")
     void hostWithoutAQuorumTakesNoSet() throws IOException {
         cluster = new CounterCluster("c", RaftOptions.defaults(), List.of("n1", "n2"));
         cluster.start("n2", directory.resolve("n2")).open("a", new Counter());
@@ -240,6 +249,7 @@ class ScheduledBackupsTest {
     }
 
     @Test
+    @Tag("slow")
     void replicaThatArrivesOrHasLeftIsNamedAsAnotherHostsGroup() throws IOException {
         RaftGroup voter = startBesideVoterOfB();
         assertLacksB(nextSet());
@@ -251,6 +261,7 @@ class ScheduledBackupsTest {
     }
 
     @Test
+    @Tag("slow")
     void learnerWhoseVotersAreGoneFailsTheSet() throws IOException {
         RaftGroup voter = startBesideVoterOfB();
         addLearner(voter);
@@ -295,6 +306,7 @@ class ScheduledBackupsTest {
     }
 
     @Test
+    @Tag("slow")
     void missingVolumeIsReportedAndNotCreated() throws IOException {
         Path good = start("data", "a");
         Path unmounted = Files.move(volume, directory.resolve("unmounted"));
@@ -307,6 +319,7 @@ class ScheduledBackupsTest {
     }
 
     @Test
+    @Tag("slow")
     @EnabledOnOs(OS.LINUX)
     void hungVolumeBlocksNeitherTheHostNorItsClosing() throws Exception {
         Path set = Files.createDirectories(volume.resolve("c@n1/00000001-20000101T000000.000Z"));

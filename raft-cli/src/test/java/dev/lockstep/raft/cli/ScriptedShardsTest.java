@@ -17,7 +17,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the commands against a scripted node, for states that real hosts pass too quickly. */
-@Tag("slow")
 class ScriptedShardsTest {
     private final List<String> posts = new CopyOnWriteArrayList<>();
     private volatile String before = set("s", 1, "n1");
@@ -50,6 +49,7 @@ class ScriptedShardsTest {
     }
 
     @Test
+    @Tag("slow")
     void settledStatusFromBeforeTheListIsNotASuccess() {
         Run run = run("shards hosts n2 --timeout 1s").fails(6, "moves continue", "Stop no host");
         assertThat(run.out()).contains("To reverse it: lockstep shards hosts n1");

@@ -21,7 +21,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Blocks each kind of callback on real threads. */
-@Tag("slow")
 @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class CallbackIsolationTest {
     private final RaftCluster cluster = RaftCluster.real(1);
@@ -46,6 +45,7 @@ class CallbackIsolationTest {
     }
 
     @Test
+    @Tag("slow")
     void everyCallbackStartsWhileAllOthersBlock() throws Exception {
         Lease lease = client.lease(Duration.ofMinutes(1));
         Permit permit = client.lock("l").acquireAsync().join();
@@ -103,6 +103,7 @@ class CallbackIsolationTest {
     }
 
     @Test
+    @Tag("slow")
     void blockedObserverThatMissesAChangeSuspendsTheConnection() throws Exception {
         client.election("e").observe(leader -> block());
         blocked.acquire();
@@ -115,6 +116,7 @@ class CallbackIsolationTest {
     }
 
     @Test
+    @Tag("slow")
     void blockedLossStageDoesNotKeepTheLossFromOtherHolders() throws Exception {
         Coordination byDefault = Coordination.connect(client.group());
         for (String name : List.of("a", "b")) {
@@ -125,6 +127,7 @@ class CallbackIsolationTest {
     }
 
     @Test
+    @Tag("slow")
     void lockOfAWatchStaysOnItsThreadAfterAnOlderOneReturns() throws Exception {
         FencedLock lock = client.lock("batch");
         DistributedMap map = client.map("m");
@@ -167,6 +170,7 @@ class CallbackIsolationTest {
     }
 
     @Test
+    @Tag("slow")
     void watchThatCatchesUpLetsOtherCallbacksRunBetweenItsChanges() {
         DistributedMap map = client.map("m");
         long from = map.put("start", "");
@@ -199,6 +203,7 @@ class CallbackIsolationTest {
     }
 
     @Test
+    @Tag("slow")
     void expiredLockOfACallbackDoesNotMakeOthersWaitForALeadersWork() {
         try (Coordination byDefault = Coordination.connect(client.group())) {
             CompletableFuture<Boolean> locked = new CompletableFuture<>();

@@ -20,7 +20,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Lets threads wait for a bucket that refills five tokens a second, in virtual time. */
-@Tag("slow")
 class RateLimiterWaitersTest {
     private static final long TOKEN_NANOS = 200_000_000;
     private static final Duration FOREVER = Duration.ofDays(1);
@@ -101,6 +100,7 @@ class RateLimiterWaitersTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(ints = {1, 4, 20})
     void waitersTakeTurnsAtOneEntryPerToken(int clients) {
         spawnOn(clients, 20, FOREVER);
@@ -205,6 +205,7 @@ class RateLimiterWaitersTest {
     }
 
     @Test
+    @Tag("slow")
     void faultsNeitherExceedTheRateNorStrandAWaiter() {
         long start = sim.now();
         spawnOn(4, 8, FOREVER);

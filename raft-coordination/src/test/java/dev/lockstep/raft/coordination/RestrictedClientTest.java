@@ -55,7 +55,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Remote clients with policies, whose token is their name. */
-@Tag("slow")
 @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class RestrictedClientTest {
     private static final Duration TTL = Duration.ofHours(1);
@@ -203,6 +202,7 @@ class RestrictedClientTest {
     }
 
     @Test
+    @Tag("slow")
     void listingOfSeveralPagesNeedsOnlyItsPrefix() {
         for (String key : List.of("o/1", "o/2", "o/3")) {
             member.map("m").put(key, Payload.wrap(new byte[200_000]));
@@ -280,6 +280,7 @@ class RestrictedClientTest {
     }
 
     @Test
+    @Tag("slow")
     void narrowedClientLosesOnlyTheWatchesThatItMayNoLongerHave() {
         policies.put("app", CoordinationPolicy.readOnly());
         DistributedMap map = connect("app").map("m");
@@ -316,6 +317,7 @@ class RestrictedClientTest {
     }
 
     @Test
+    @Tag("slow")
     void revocationsAreLoggedByCallerHostAndHolder() {
         List<String> log = capture("dev.lockstep.raft");
         Inspector inspector = Inspector.of(connect("operator").group());

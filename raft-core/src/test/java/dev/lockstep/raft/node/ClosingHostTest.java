@@ -33,7 +33,6 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /** A closing host transfers leadership, finishes accepted requests, and never waits forever. */
 @Timeout(180)
-@Tag("slow")
 @Isolated
 class ClosingHostTest {
     private static final List<NodeId> ALONE = List.of(NodeId.of("n1"));
@@ -68,6 +67,7 @@ class ClosingHostTest {
     }
 
     @Test
+    @Tag("slow")
     void closeNamesAStuckStateMachineAndReleasesTheDirectory() throws Exception {
         RaftHost host = cluster.startAlone("n1");
         SumMachine hanging =
@@ -90,6 +90,7 @@ class ClosingHostTest {
     }
 
     @Test
+    @Tag("slow")
     void closeNamesAHungDiskAndKeepsTheDirectoryLocked() throws Exception {
         RaftHost host = cluster.startAlone("n1");
         RaftGroup group = host.open("sum", ALONE, new SumMachine());
@@ -133,6 +134,7 @@ class ClosingHostTest {
     }
 
     @Test
+    @Tag("slow")
     void closeNamesAHungSnapshot() throws Exception {
         RaftHost host = cluster.startAlone("n1");
         SumMachine slow =
@@ -152,6 +154,7 @@ class ClosingHostTest {
 
     /** Covers the leader, and a follower that forwards its requests to the next leader. */
     @Test
+    @Tag("slow")
     void acceptedRequestsCompleteBeforeShutdown() throws Exception {
         cluster.startAll(SumMachine::new);
         cluster.add("n1", 1);
@@ -175,6 +178,7 @@ class ClosingHostTest {
 
     /** The leader's state machine has not yet applied the commands that another host forwarded. */
     @Test
+    @Tag("slow")
     void leaderRespondsToOtherHostsBeforeItStops() throws Exception {
         cluster.startAll(
                 () ->
@@ -203,6 +207,7 @@ class ClosingHostTest {
 
     /** The transfer's target is still catching up. */
     @Test
+    @Tag("slow")
     void closeAwaitsAnInFlightTransferInsteadOfResigning() throws Exception {
         AtomicReference<NodeId> lagging = new AtomicReference<>();
         AtomicInteger heldBack = new AtomicInteger();
@@ -241,6 +246,7 @@ class ClosingHostTest {
     }
 
     @Test
+    @Tag("slow")
     void closingAHostMovesLeadershipOfAThousandGroups() throws Exception {
         for (String node : ThreeHosts.NODES) {
             RaftHost unusedHost = cluster.startHost(node);

@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Timeout;
 
 /** A group's reports, on real threads. */
 @Timeout(60)
-@Tag("slow")
 class GroupReportTest {
     private final ThreeHosts three =
             new ThreeHosts(
@@ -67,6 +66,7 @@ class GroupReportTest {
     }
 
     @Test
+    @Tag("slow")
     void onlyTheLeaderReportsPeerProgress() throws Exception {
         three.startAll(SumMachine::new);
         String leader = three.leader();
@@ -94,6 +94,7 @@ class GroupReportTest {
     }
 
     @Test
+    @Tag("slow")
     void anyReplicaReportsTheCopyCount() throws Exception {
         three.startAll(SumMachine::new);
         String leader = three.leader();
@@ -114,6 +115,7 @@ class GroupReportTest {
 
     /** The leader still replicates the removal to it, but its copy no longer counts. */
     @Test
+    @Tag("slow")
     void removedMemberDoesNotCountAsACopy() throws Exception {
         three.startAll(SumMachine::new);
         String leader = three.leader();
@@ -129,6 +131,7 @@ class GroupReportTest {
     }
 
     @Test
+    @Tag("slow")
     void requestsAreCountedUntilTheyComplete() throws Exception {
         three.startAll(Waiting::new);
         String leader = three.leader();
@@ -152,6 +155,7 @@ class GroupReportTest {
     }
 
     @Test
+    @Tag("slow")
     void uncommittedBytesAreCountedWhileNoFollowerResponds() throws Exception {
         three.startAll(SumMachine::new);
         String leader = three.leader();

@@ -32,7 +32,6 @@ import org.junit.jupiter.api.Timeout;
 
 /** A host's reports and health checks, on real threads. */
 @Timeout(60)
-@Tag("slow")
 class HostInsightTest {
     private final ThreeHosts three =
             new ThreeHosts(
@@ -70,6 +69,7 @@ class HostInsightTest {
     }
 
     @Test
+    @Tag("slow")
     void hostCountsItsGroupsAndNamesItsPeers() throws Exception {
         three.startAll(SumMachine::new);
         String leader = three.leader();
@@ -102,6 +102,7 @@ class HostInsightTest {
     }
 
     @Test
+    @Tag("slow")
     void hostIsReadyOnlyWithALeaderButLiveWithoutOne() throws Exception {
         three.start("n1", new SumMachine());
         await().untilAsserted(
@@ -143,6 +144,7 @@ class HostInsightTest {
     }
 
     @Test
+    @Tag("slow")
     void blockedStateMachineIsReportedWithItsStackAndDoesNotFailLiveness() throws Exception {
         three.listenedToBy(node -> new Telling()).stallingAfter(Duration.ofMillis(200));
         three.startAll(
@@ -174,6 +176,7 @@ class HostInsightTest {
 
     /** The groups of this host initially share one apply thread. */
     @Test
+    @Tag("slow")
     void blockedStateMachineDoesNotBlockOtherGroups() throws Exception {
         three.stallingAfter(Duration.ofMillis(200));
         three.startAll(
@@ -204,6 +207,7 @@ class HostInsightTest {
 
     /** The replica's commit index lags the group's, so it cannot show readiness. */
     @Test
+    @Tag("slow")
     void replicaIsNotReadyUntilCaughtUp() throws Exception {
         AtomicBoolean lost = new AtomicBoolean();
         three.through(
@@ -237,6 +241,7 @@ class HostInsightTest {
     }
 
     @Test
+    @Tag("slow")
     void unappliedEntriesMakeAHostNotReady() throws Exception {
         three.startAll(
                 () ->
@@ -260,6 +265,7 @@ class HostInsightTest {
     }
 
     @Test
+    @Tag("slow")
     void listenerThatBlocksTheEventLoopFailsLiveness() throws Exception {
         three.listenedToBy(
                         node ->
@@ -288,6 +294,7 @@ class HostInsightTest {
     }
 
     @Test
+    @Tag("slow")
     void blockedCompletionLoopFailsLiveness() throws Exception {
         three.stallingAfter(Duration.ofMillis(200)).startAll(SumMachine::new);
         String leader = three.leader();
@@ -317,6 +324,7 @@ class HostInsightTest {
 
     /** Otherwise a supervisor would kill the host while it finishes accepted requests. */
     @Test
+    @Tag("slow")
     void closingHostIsLiveAndCountsItsGroups() throws Exception {
         RaftHost host = three.startAlone("n1");
         CountDownLatch applying = new CountDownLatch(1);
@@ -369,6 +377,7 @@ class HostInsightTest {
     }
 
     @Test
+    @Tag("slow")
     void stallTimeoutThatIsTooShortIsRefused() {
         assertThatThrownBy(() -> RaftHost.builder().stallTimeout(Duration.ofMillis(9)))
                 .isInstanceOf(IllegalArgumentException.class)

@@ -25,7 +25,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The point at which a group has stopped and the application may reuse its resources. */
 @Timeout(120)
-@Tag("slow")
 class StoppedGroupTest {
     private static final List<NodeId> ALONE = List.of(NodeId.of("n1"));
 
@@ -67,6 +66,7 @@ class StoppedGroupTest {
     }
 
     @Test
+    @Tag("slow")
     void groupCanBeReopenedOnceItHasStopped() throws Exception {
         for (int i = 1; i <= 50; i++) {
             RaftGroup group = host.open("sum", ALONE, new SumMachine());
@@ -79,6 +79,7 @@ class StoppedGroupTest {
     }
 
     @Test
+    @Tag("slow")
     void stateMachineIsNotCalledAfterTheGroupHasStopped() throws Exception {
         CompletableFuture<Void> stopped = closedWhileItApplies().stopped();
         assertThat(stopped).isNotDone();
@@ -120,6 +121,7 @@ class StoppedGroupTest {
      * @param before the number of earlier snapshots
      */
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(ints = {0, 1})
     void snapshotThatFinishesAfterItsGroupIsReopenedIsDiscarded(int before) throws Exception {
         SumMachine slow =
@@ -190,6 +192,7 @@ class StoppedGroupTest {
     }
 
     @Test
+    @Tag("slow")
     void stateMachineThatOutlivesItsHostIsReported() throws Exception {
         CompletableFuture<Void> stopped = closedWhileItApplies().stopped();
         assertThatThrownBy(() -> host.close(Duration.ofSeconds(2))).isInstanceOf(IOException.class);
@@ -197,6 +200,7 @@ class StoppedGroupTest {
     }
 
     @Test
+    @Tag("slow")
     void stateMachineThatOutlivesAZeroCloseTimeoutIsReported() throws Exception {
         CompletableFuture<Void> stopped = closedWhileItApplies().stopped();
         assertThatThrownBy(() -> host.close(Duration.ZERO)).isInstanceOf(IOException.class);

@@ -35,7 +35,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Three hosts with a busy group and another group, both led by n0, on slow simulated links. */
-@Tag("slow")
 class SlowLinkTest {
     private static final long SECOND = 1_000_000_000;
     private static final long MBIT = 125_000;
@@ -137,6 +136,7 @@ class SlowLinkTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @CsvSource({
         "0, 1, 1000000, false",
         "0, 1, 8000000, true",
@@ -183,6 +183,7 @@ class SlowLinkTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @CsvSource({"0, false", "0, true", "1, false", "1, true"})
     void suddenLossOfBandwidthCausesNoElection(int node, boolean quiescent) throws IOException {
         start(quiescent);

@@ -32,7 +32,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks that an observer which is told CONNECTED has seen all but the most recent writes. */
-@Tag("slow")
 class ConnectionStateSimulationTest {
     private static final Duration STALE_AFTER = Duration.ofSeconds(2);
 
@@ -109,6 +108,7 @@ class ConnectionStateSimulationTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @MethodSource("seeds")
     void connectedObserverIsCurrentUnderFaults(long seed) {
         try (var simulation = new CoordinationSimulation(seed)) {
@@ -158,6 +158,7 @@ class ConnectionStateSimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void isolatedLeaderIsSuspendedUntilItHasCaughtUp() {
         try (var simulation = new CoordinationSimulation(1)) {
             startWriter(simulation);

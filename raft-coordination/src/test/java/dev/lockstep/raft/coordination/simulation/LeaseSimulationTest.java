@@ -28,7 +28,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  *
  * <p>A lease must also survive short faults and clock jumps, and get a full TTL after a restart.
  */
-@Tag("slow")
 class LeaseSimulationTest {
     private static final Duration DEFAULT_TTL = Duration.ofSeconds(10);
 
@@ -37,6 +36,7 @@ class LeaseSimulationTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @MethodSource("seeds")
     void keyIsDeletedOnlyAfterItsHolderKnowsThatTheLeaseEnded(long seed) {
         try (var simulation = new CoordinationSimulation(seed, MAX_DRIFT_PPM)) {
@@ -101,6 +101,7 @@ class LeaseSimulationTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @EnumSource(
             names = {
                 "KILL_LEADER",

@@ -39,7 +39,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What damage costs is what a host's own recovery says that it costs, group by group. */
-@Tag("slow")
 class DamagedTest {
     private static final List<String> GROUPS = List.of("first", "second");
 
@@ -124,6 +123,7 @@ class DamagedTest {
 
     /** The damage takes the very last batch, so nobody knows of which groups it was. */
     @Test
+    @Tag("slow")
     void allowFoundingReenablesBootstrap() throws Exception {
         GroupId fresh = GroupId.of("fresh");
         assertThat(Tool.run("allow-founding", at("n1"), "--yes").err())
@@ -174,6 +174,7 @@ class DamagedTest {
     }
 
     @Test
+    @Tag("slow")
     void harmlessDamageAllowsExportAndRecoverButNotCut() throws Exception {
         damage("ENTRY 1:3");
         Result verified = Tool.run("verify", at("n1"));
@@ -200,6 +201,7 @@ class DamagedTest {
     }
 
     @Test
+    @Tag("slow")
     void onlyGroupWithMissingEntriesIsRefused() throws Exception {
         damage("ENTRY 2:8");
         Result export = Tool.run("export", at("n1"), "--group", "first", "--to", at("a"));
@@ -231,6 +233,7 @@ class DamagedTest {
     }
 
     @Test
+    @Tag("slow")
     void cutAtDamageKeepsUnaffectedGroups() throws Exception {
         damage("ENTRY 2:8");
         String second = inspected("n1", "second");
@@ -250,6 +253,7 @@ class DamagedTest {
     }
 
     @Test
+    @Tag("slow")
     void cutAfterIndexMayDropCorruptEntries() throws Exception {
         damage("ENTRY 2:8");
         Object[] cut = {
@@ -288,6 +292,7 @@ class DamagedTest {
 
     /** Its store would hold what was cut off, and be refused with the replica for ever. */
     @Test
+    @Tag("slow")
     void groupWithDurableStateIsResetInsteadOfCut() throws Exception {
         GroupId group = GroupId.of("first");
         keepStateElsewhere(group);
@@ -313,6 +318,7 @@ class DamagedTest {
     }
 
     @Test
+    @Tag("slow")
     void aSnapshotOfALaterTermThanTheLogBeforeTheDamageIsKept() throws Exception {
         damage("HARD_STATE 2:0");
 
@@ -335,6 +341,7 @@ class DamagedTest {
      * since the damage begins in it, it isn't lost.
      */
     @Test
+    @Tag("slow")
     void fullSegmentsBeforeTheDamageAreKept() throws Exception {
         GroupId group = GroupId.of("first");
         try (LogStore store = started()) {

@@ -28,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What only looks changes nothing, finds every damage, and keeps out of a live directory. */
 @Timeout(180)
-@Tag("slow")
 class InspectionTest {
     private static final int BLOCK = 512;
 
@@ -52,6 +51,7 @@ class InspectionTest {
     }
 
     @Test
+    @Tag("slow")
     void intactDirectoryIsReportedAndUnchanged() throws Exception {
         fill();
         Map<String, Integer> before = Tool.files(at("n1"));
@@ -102,6 +102,7 @@ class InspectionTest {
     }
 
     @Test
+    @Tag("slow")
     void everyCorruptLogBlockIsReported() throws Exception {
         fill();
         Path segment = at("n1").resolve("wal-0000000000000001.log");
@@ -135,6 +136,7 @@ class InspectionTest {
     }
 
     @Test
+    @Tag("slow")
     void everyCorruptByteOfASnapshotOrTheIdentityIsDetected() throws Exception {
         fill();
         Path snapshot;
@@ -188,6 +190,7 @@ class InspectionTest {
     }
 
     @Test
+    @Tag("slow")
     void aMissingSegmentIsNamed() throws Exception {
         fill();
         Files.move(at("n1").resolve("wal-0000000000000001.log"), at("n1").resolve("elsewhere"));
@@ -196,6 +199,7 @@ class InspectionTest {
     }
 
     @Test
+    @Tag("slow")
     void aDirectoryInUseIsRefusedByEveryCommand() throws Exception {
         try (Cluster cluster = new Cluster("old", "sum")) {
             cluster.start("n1", at("n1")).start("n2", at("n2")).start("n3", at("n3"));

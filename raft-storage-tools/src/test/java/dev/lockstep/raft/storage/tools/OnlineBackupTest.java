@@ -40,7 +40,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("slow")
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class OnlineBackupTest {
     private static final Payload ONE = Payload.of(1);
@@ -129,6 +128,7 @@ class OnlineBackupTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(booleans = {false, true})
     void recoveryContinuesFromTheSurvivorsStoreAndNoOther(boolean hasSnapshot) throws IOException {
         Store survivor = new Store(0);
@@ -189,6 +189,7 @@ class OnlineBackupTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(booleans = {false, true})
     void durableStateAndSessionsAreRestoredIntoAnEmptyStore(boolean gzip) throws IOException {
         Path file = root.resolve("backup");
@@ -225,6 +226,7 @@ class OnlineBackupTest {
     }
 
     @Test
+    @Tag("slow")
     void durableStateIsRestoredOnSeveralVoters() throws IOException {
         Path file = root.resolve("backup");
         try (RaftHost host = host("old").start()) {
@@ -275,6 +277,7 @@ class OnlineBackupTest {
     }
 
     @Test
+    @Tag("slow")
     void stuckReaderOutlivesItsSnapshotAndItsHost() throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         Backup backup;
@@ -335,6 +338,7 @@ class OnlineBackupTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(booleans = {false, true})
     void truncationAtAnyByteIsRejected(boolean gzip) throws IOException {
         byte[] whole = smallBackup(gzip);

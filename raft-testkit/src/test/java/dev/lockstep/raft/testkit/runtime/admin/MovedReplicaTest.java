@@ -31,7 +31,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A group that moves between six simulated hosts. It starts on n1, n2 and n3. */
-@Tag("slow")
 class MovedReplicaTest {
     private static final String GROUP = "g";
     private static final Payload COMMAND = Payload.of(1);
@@ -128,6 +127,7 @@ class MovedReplicaTest {
     // ---- awaitVoter ----
 
     @ParameterizedTest
+    @Tag("slow")
     @EnumSource
     void returningHostWaitsForItsNewIncarnation(Kind of) {
         bootstrap(of);
@@ -152,6 +152,7 @@ class MovedReplicaTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @EnumSource
     void voterThatLostItsDiskCountsOnlyAfterItsReplacement(Kind of) {
         bootstrap(of);
@@ -207,6 +208,7 @@ class MovedReplicaTest {
     // ---- removal ----
 
     @ParameterizedTest
+    @Tag("slow")
     @EnumSource
     void replicaLearnsOfItsRemovalFromHostsThatItNeverKnewAsMembers(Kind of) {
         bootstrap(of);
@@ -268,6 +270,7 @@ class MovedReplicaTest {
     }
 
     @Test
+    @Tag("slow")
     void memberIsNotRemovedByAStalePeer() {
         bootstrap(Kind.IN_MEMORY);
         cluster.isolate("n3");
@@ -291,6 +294,7 @@ class MovedReplicaTest {
     // ---- adding ----
 
     @ParameterizedTest
+    @Tag("slow")
     @EnumSource
     void moveStraightBackAddsTheNewIncarnation(Kind of) {
         bootstrap(of);

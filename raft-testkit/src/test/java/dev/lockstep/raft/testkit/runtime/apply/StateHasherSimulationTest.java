@@ -28,7 +28,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("slow")
 @Tag("simulation")
 class StateHasherSimulationTest {
     private static final Payload ONE = Payload.of(1);
@@ -228,6 +227,7 @@ class StateHasherSimulationTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(longs = {0, 2})
     void deployAndRollbackOfAnotherSchemeRaiseNoAlarm(long other) {
         ReplicatedGroup<Counter> group = start(DEFAULTS.with().compareStateEvery(3).build());
@@ -259,6 +259,7 @@ class StateHasherSimulationTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(ints = {1, 8})
     void slowHashesOfBusyGroupsTakeLessThanFivePercentAndNoGroupStarves(int count) {
         start(DEFAULTS);
@@ -281,6 +282,7 @@ class StateHasherSimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void replaySkipsMostComparisonsButNotTheLast() {
         ReplicatedGroup<Counter> group = start(DEFAULTS);
         String node = follower(group);
@@ -299,6 +301,7 @@ class StateHasherSimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void replicaThatIsTooSlowForSomeComparisonsRaisesNoAlarm() {
         ReplicatedGroup<Counter> group = start(DEFAULTS);
         Counter slow = machine(follower(group));

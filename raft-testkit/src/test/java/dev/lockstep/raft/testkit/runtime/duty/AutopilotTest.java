@@ -33,7 +33,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Three voters and the standby n4, in simulated time. Node n1 leads whenever it can. */
-@Tag("slow")
 class AutopilotTest {
     private static final long SECOND = 1_000_000_000;
 
@@ -192,6 +191,7 @@ class AutopilotTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(booleans = {false, true})
     void deadVoterSwapsRolesWithTheStandby(boolean quiescent) throws IOException {
         start(quiescent);
@@ -211,6 +211,7 @@ class AutopilotTest {
     }
 
     @Test
+    @Tag("slow")
     void quiescentGroupsWakeOnlyForTheirChange() throws IOException {
         groups = 30;
         start(true);
@@ -225,6 +226,7 @@ class AutopilotTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(booleans = {false, true})
     void voterThatReturnsBrieflyIsKept(boolean quiescent) throws IOException {
         start(quiescent);
@@ -240,6 +242,7 @@ class AutopilotTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(booleans = {false, true})
     void unstableStandbyIsNotPromoted(boolean quiescent) throws IOException {
         start(quiescent);
@@ -255,6 +258,7 @@ class AutopilotTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(booleans = {false, true})
     void pauseOfTheLeaderDoesNotCount(boolean quiescent) throws IOException {
         start(quiescent);
@@ -301,6 +305,7 @@ class AutopilotTest {
     }
 
     @Test
+    @Tag("slow")
     void twoDirectoriesWithOneNameDoNotReplaceEachOtherInTurn() throws IOException {
         start(false);
         Configuration first = members();
@@ -318,6 +323,7 @@ class AutopilotTest {
     }
 
     @Test
+    @Tag("slow")
     void groupWithoutStandbysShrinksOnlyToTheMinimum() throws IOException {
         autopilot = autopilot.withStandbys().withMinVoters(3);
         start(false);
@@ -361,6 +367,7 @@ class AutopilotTest {
     }
 
     @Test
+    @Tag("slow")
     void autopilotIsOffByDefault() throws IOException {
         autopilot = null;
         start(false);

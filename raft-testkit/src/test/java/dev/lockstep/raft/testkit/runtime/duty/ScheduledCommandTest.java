@@ -41,7 +41,6 @@ import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("slow")
 @Tag("simulation")
 @Isolated
 class ScheduledCommandTest {
@@ -124,6 +123,7 @@ class ScheduledCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void deadlineThatPassedWhileAllWereDownRunsOnceAfterReplay() {
         cluster.options(RaftOptions.defaults().with().maxApplyingBytes(1024).build());
         Consumer<Duration> sleeper = cluster.sleeper();
@@ -258,6 +258,7 @@ class ScheduledCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void commandPassesWhileOrdinaryWritesAreRefused() {
         Consumer<Duration> sleeper = cluster.sleeper();
         open(() -> slow(sleeper, 20));
@@ -371,6 +372,7 @@ class ScheduledCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void backlogDrainsBesideOrdinaryWrites() {
         open(Alarms::new);
         long due = group.onLeader().propose(Alarms.set(100, 100_000)).join().asLong();

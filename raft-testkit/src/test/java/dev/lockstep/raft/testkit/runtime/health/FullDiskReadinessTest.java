@@ -27,7 +27,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A host with a full disk is ready exactly if it can serve a linearizable read. */
-@Tag("slow")
 @Tag("simulation")
 class FullDiskReadinessTest {
     private static final long SECOND = 1_000_000_000;
@@ -76,6 +75,7 @@ class FullDiskReadinessTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(strings = {"n1", "n2"})
     void hostIsNotReadyWhileTheGroupCommitsWithoutIt(String node) {
         fill(node);
@@ -105,6 +105,7 @@ class FullDiskReadinessTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(ints = {0, 20, 40, 60, 80})
     void readsContinueWhenAllDisksFillTogether(int delayMillis) {
         time.runFor(delayMillis * SECOND / 1000);
@@ -126,6 +127,7 @@ class FullDiskReadinessTest {
     }
 
     @Test
+    @Tag("slow")
     void fullLeaderStaysUntilAQuorumCanWrite() {
         fill("n2");
         write();

@@ -35,7 +35,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Rolls out a release that adds the group "orders" to a simulated cluster that runs "stock". */
-@Tag("slow")
 @Tag("simulation")
 class NewGroupRolloutTest {
     private static final List<String> OLD = List.of("stock");
@@ -70,6 +69,7 @@ class NewGroupRolloutTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(ints = {1, 2, 3})
     void groupRollsOutOnAClusterGrownFromOneNode(int first) throws IOException {
         create(first);
@@ -139,6 +139,7 @@ class NewGroupRolloutTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(ints = {1, 2, 3})
     void groupRollsOutWhenANodeIsReplacedMeanwhile(int lost) throws IOException {
         bootstrapThree(lost);
@@ -193,6 +194,7 @@ class NewGroupRolloutTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(booleans = {true, false})
     void releaseIsDeployedAgainAfterARollbackAtAnyPoint(boolean sharedMembership)
             throws IOException {
@@ -213,6 +215,7 @@ class NewGroupRolloutTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(ints = {0, 1, 2})
     void releaseIsDeployedAgainAfterARollbackInTheMiddleOfBootstrap(int first) throws IOException {
         for (int holder = 1; holder <= 3; holder++) {
@@ -243,6 +246,7 @@ class NewGroupRolloutTest {
     }
 
     @Test
+    @Tag("slow")
     void existingGroupWaitsForOtherHostsOnlyWhileTheyRespond() throws IOException {
         bootstrapThree(1);
         rollOut(NEW);
@@ -286,6 +290,7 @@ class NewGroupRolloutTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(ints = {1, 2, 3})
     void groupThatOnlyFormerMembersStoreIsNeitherPendingNorBootstrapped(int seed)
             throws IOException {
@@ -318,6 +323,7 @@ class NewGroupRolloutTest {
     }
 
     @Test
+    @Tag("slow")
     void crashesRollbacksAndPartitionsLeaveOneHistory() throws IOException {
         for (int seed = 0; seed < Integer.getInteger("rollout.seeds", 4); seed++) {
             bootstrapThree(seed);

@@ -32,7 +32,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("slow")
 class OptionChangesTest {
     private static final Payload ONE = Payload.of(1);
     private static final RaftOptions LEASES =
@@ -258,6 +257,7 @@ class OptionChangesTest {
 
     /** A counter is linearizable if no result repeats and no call sees less than an earlier one. */
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(longs = {1, 2, 3, 4, 5, 6})
     void leaseReadsStayLinearizableUnderRandomChangesAndFaults(long seed) {
         ReplicatedGroup<Counter> group = start(LEASES, seed);

@@ -39,7 +39,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that a group that cannot compact stops at its share of the log, and stops no other. */
-@Tag("slow")
 @Tag("simulation")
 class SharedLogLimitTest {
     private static final int SEGMENT_BYTES = 64 << 10;
@@ -177,6 +176,7 @@ class SharedLogLimitTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(ints = {1, 40})
     void followerThatCannotCompactStopsAtItsShareAndCatchesUpLater(int burst) {
         broken.add(2);
@@ -199,6 +199,7 @@ class SharedLogLimitTest {
     }
 
     @Test
+    @Tag("slow")
     void leaderThatCannotCompactRefusesOnlyItsOwnGroupUntilASnapshotSucceeds() {
         lead("quiet", 0);
         broken.add(0);
@@ -242,6 +243,7 @@ class SharedLogLimitTest {
     }
 
     @Test
+    @Tag("slow")
     void twoStuckGroupsLeaveSpaceForAThirdAlsoAfterARestart() throws IOException {
         broken.add(2);
         flood("busy", 4 << 10, 4);
@@ -288,6 +290,7 @@ class SharedLogLimitTest {
     }
 
     @Test
+    @Tag("slow")
     void idleGroupThatNeverCompactsOnAFollowerPinsNoOldSegment() throws IOException {
         broken.add(2);
         for (int i = 0; i < 60; i++) {
@@ -307,6 +310,7 @@ class SharedLogLimitTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(ints = {2 << 10, 30 << 10})
     void healthyGroupKeepsWritingToTheSmallestLog(int bytes) throws IOException {
         logBytes = 4 * SEGMENT_BYTES;

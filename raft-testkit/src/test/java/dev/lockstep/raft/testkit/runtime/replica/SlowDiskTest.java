@@ -37,7 +37,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Slow and hung disks in simulated time. Node n0 leads at first. */
-@Tag("slow")
 class SlowDiskTest {
     private static final long MILLI = 1_000_000;
     private static final long HUNG_MILLIS = 3_600_000;
@@ -203,6 +202,7 @@ class SlowDiskTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @CsvSource({"400, true", "400, false", "250, true", "900, true", "3600000, true"})
     void slowLeaderHandsOverOnceDespiteItsPriority(long syncMillis, boolean durable)
             throws IOException {
@@ -232,6 +232,7 @@ class SlowDiskTest {
     }
 
     @Test
+    @Tag("slow")
     void balancingMovesNoLeadershipToASlowDisk() throws IOException {
         groups = 6;
         start(3);
@@ -251,6 +252,7 @@ class SlowDiskTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(longs = {150, 400, 1200, 2500})
     void leaderStaysWhenAllDisksAreSlowAlike(long syncMillis) throws IOException {
         start(3);
@@ -262,6 +264,7 @@ class SlowDiskTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(longs = {1200, 2500})
     void idleLeaderStaysWhenAllDisksAreSlowAlike(long syncMillis) throws IOException {
         start(3);
@@ -280,6 +283,7 @@ class SlowDiskTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @CsvSource({"0, 800", "2, 4000"})
     void latencySpikesOfOneDiskCauseNoElection(int node, long syncMillis) throws IOException {
         start(3);
@@ -305,6 +309,7 @@ class SlowDiskTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @CsvSource({"3, 1200, 1", "3, 4000, 1", "5, 2500, 1", "3, 3000, 2", "5, 3000, 3"})
     void electionFinishesOnSlowDisks(int nodes, long syncMillis, int firstSlow) throws IOException {
         start(nodes);
@@ -320,6 +325,7 @@ class SlowDiskTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @CsvSource({HUNG_MILLIS + ", n3", "2500, n2"})
     void autopilotReplacesAHungVoterButNotASlowOne(long syncMillis, String third)
             throws IOException {

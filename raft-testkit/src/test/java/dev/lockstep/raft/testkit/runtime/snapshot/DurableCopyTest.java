@@ -41,7 +41,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks when a durable state is copied, by which member, and what continues meanwhile. */
-@Tag("slow")
 class DurableCopyTest {
     private static final List<NodeId> FOUNDERS =
             List.of(NodeId.of("n1"), NodeId.of("n2"), NodeId.of("n3"));
@@ -210,6 +209,7 @@ class DurableCopyTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(ints = {10, 30})
     void absentFollowerGetsTheSmallerOfLogAndState(int stateMib) throws IOException {
         start(RaftOptions.defaults());
@@ -220,6 +220,7 @@ class DurableCopyTest {
     }
 
     @Test
+    @Tag("slow")
     void anotherMemberCopiesIfTheLeaderCannot() throws IOException {
         start(SHORT_LOG);
         leader.store.unreadable = true;
@@ -264,6 +265,7 @@ class DurableCopyTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(booleans = {false, true})
     void leaderCopiesIfTheFollowerFailsOrHangs(boolean hangs) throws IOException {
         start(FROM_FOLLOWERS);
@@ -275,6 +277,7 @@ class DurableCopyTest {
     }
 
     @Test
+    @Tag("slow")
     void failingCopiesBackOffAndRecover() throws IOException {
         start(SHORT_LOG);
         leader.store.unreadable = true;
@@ -288,6 +291,7 @@ class DurableCopyTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(booleans = {false, true})
     void copyThatDoesNotFitNeverFillsTheDisk(boolean reportsSize) throws IOException {
         start(SHORT_LOG);
@@ -306,6 +310,7 @@ class DurableCopyTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(booleans = {false, true})
     void downloadLeavesTheStoreItsSpace(boolean hasCheckpoints, @TempDir Path directory)
             throws IOException {
