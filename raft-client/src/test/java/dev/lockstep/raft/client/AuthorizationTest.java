@@ -92,6 +92,43 @@ class AuthorizationTest {
         assertThat(failure(page)).isNull();
     }
 
+    @Test
+    void lateRefusalOfTheOldTokenFailsNoLaterCall() throws IOException {
+        assertThat(callDuringARefusal("new")).isNull();
+    }
+
+    @Test
+    void renewedTokenThatIsAlsoWrongIsRefused() throws IOException {
+        assertThat(callDuringARefusal("wrong"))
+                .isInstanceOfSatisfying(
+                        NotDone.class,
+                        e -> assertThat(e.reason()).isEqualTo(NotDone.Reason.REFUSED));
+    }
+
+    /** Renews the token while the host checks the old one, and returns the next call's failure. */
+    private Throwable callDuringARefusal(String renewed) throws IOException {
+        AtomicBoolean checking = new AtomicBoolean();
+        CompletableFuture<Void> release = new CompletableFuture<>();
+        Authorizer tokens =
+                (caller, name, operation) -> {
+                    checking.set(true);
+                    release.join();
+                    return caller.hasToken("new");
+                };
+        String seed = cluster.serve("n1", ClientServer.builder().authorizer(tokens));
+        RaftClient client = cluster.client(seeded(seed).token("old"));
+        try {
+            var unused = client.group("g").propose(X);
+            until(checking::get);
+            client.renewToken(renewed);
+            var later = client.group("g").propose(X);
+            release.complete(null);
+            return failure(later);
+        } finally {
+            release.complete(null);
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void waitingSubscriberGetsNoEventsAfterLosingItsRight(boolean byPolicy) throws IOException {

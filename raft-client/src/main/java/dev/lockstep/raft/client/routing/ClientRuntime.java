@@ -93,6 +93,11 @@ public final class ClientRuntime {
         }
     }
 
+    /** Returns the token that requests now carry. Call this on the loop. */
+    String token() {
+        return token;
+    }
+
     private void present(String renewed) {
         if (!renewed.equals(token)) {
             token = renewed;

@@ -202,14 +202,20 @@ final class Router {
     void probe(Address address) {
         if (probing.add(address)) {
             Connection connection = client.connection(address);
+            String token = client.token();
             connection.send(
                     new Request.Describe(group),
                     response -> {
                         probing.remove(address);
                         if (response instanceof Response.View view) {
                             described(connection, view);
+                            return;
+                        }
+                        RaftException cause = ((Response.Failure) response).cause();
+                        if (isRefusal(cause) && !token.equals(client.token())) {
+                            suspect(); // the host may accept the renewed token
                         } else {
-                            unusable(connection, ((Response.Failure) response).cause());
+                            unusable(connection, cause);
                         }
                     });
         }
@@ -286,12 +292,12 @@ final class Router {
             suspect();
         }
         if (target() == null
-                && candidates().stream()
-                        .allMatch(
-                                each ->
-                                        problems.get(each) instanceof NotDone notDone
-                                                && notDone.reason() == NotDone.Reason.REFUSED)) {
+                && candidates().stream().allMatch(each -> isRefusal(problems.get(each)))) {
             listener.refused(cause);
         }
+    }
+
+    private static boolean isRefusal(@Nullable RaftException cause) {
+        return cause instanceof NotDone notDone && notDone.reason() == NotDone.Reason.REFUSED;
     }
 }
