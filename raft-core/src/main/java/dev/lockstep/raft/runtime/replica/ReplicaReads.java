@@ -101,7 +101,7 @@ public final class ReplicaReads {
         if (level instanceof ReadLevel.Local && !core.isDistrusted()) {
             reads().running(read);
             applier.query(List.of(read));
-        } else if (mustRefuse(read)) {
+        } else if (mustRefuse(read) && core.fault() == null) { // a halted replica reports its fault
             read.fail(differs());
         } else {
             reads().add(read, level);

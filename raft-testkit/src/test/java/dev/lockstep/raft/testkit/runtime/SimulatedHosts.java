@@ -100,6 +100,14 @@ public final class SimulatedHosts {
         disks.get(node).losePower();
     }
 
+    public SimulatedProcess process(String node) {
+        return processes.get(node);
+    }
+
+    public SimulatedDisk disk(String node) {
+        return disks.get(node);
+    }
+
     public RaftHost host(String node) {
         return hosts.get(node);
     }

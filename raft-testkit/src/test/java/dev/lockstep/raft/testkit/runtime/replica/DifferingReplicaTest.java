@@ -3,6 +3,7 @@ package dev.lockstep.raft.testkit.runtime.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.lockstep.raft.message.StateVerdict;
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.HostFinding.Severity;
 import dev.lockstep.raft.model.MembershipChange;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -427,5 +429,44 @@ class DifferingReplicaTest {
         deploy("n3", new Release(105, 0, true));
 
         assertThat(hosts.halted()).containsExactly("n3");
+    }
+
+    @Test
+    void replicaThatHaltsAfterLearningOfItsDifferenceRefusesReadsAsHalted() {
+        AtomicBoolean losesVerdicts = new AtomicBoolean(true);
+        hosts.rewriteMessages(
+                message -> losesVerdicts.get() && message instanceof StateVerdict ? null : message);
+        start(GOOD, false);
+        deploy("n3", FAULTY);
+        assertThat(refusalOfRead("n3", ReadLevel.LINEARIZABLE)).isEqualTo(NotDone.Reason.BEHIND);
+
+        losesVerdicts.set(false);
+        deploy("n2", GOOD);
+
+        assertThat(hosts.halted()).containsExactly("n3");
+        assertThat(refusalOfRead("n3", ReadLevel.LINEARIZABLE)).isEqualTo(NotDone.Reason.HALTED);
+        assertThat(refusalOfRead("n3", ReadLevel.LOCAL)).isEqualTo(NotDone.Reason.HALTED);
+    }
+
+    @Test
+    void differingReplicaWhoseDiskFailsRefusesReadsAsHalted() {
+        startWithDifferingFirstHost();
+
+        hosts.disk("n1").faults().failNextSync();
+        write("n2");
+        hosts.pass(1_000);
+
+        assertThat(hosts.halted()).containsExactly("n1");
+        assertThat(refusalOfRead("n1", ReadLevel.LINEARIZABLE)).isEqualTo(NotDone.Reason.HALTED);
+        assertThat(refusalOfRead("n1", new ReadLevel.Sequential(1)))
+                .isEqualTo(NotDone.Reason.HALTED);
+    }
+
+    private NotDone.Reason refusalOfRead(String node, ReadLevel level) {
+        Throwable failure =
+                hosts.await(
+                        hosts.on(node).read(Payload.EMPTY, level).handle((result, cause) -> cause));
+        assertThat(failure).isInstanceOf(NotDone.class);
+        return ((NotDone) failure).reason();
     }
 }
