@@ -75,6 +75,10 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
     /**
      * Returns this replica's status as of the last batch of events that it processed. This method
      * only reads a few fields, so it is cheap to poll.
+     *
+     * <p>It includes the result of a snapshot, transfer or wait that has completed on this replica.
+     * The same holds for a membership change on the leader; other replicas learn of it from the
+     * log.
      */
     GroupStatus status();
 

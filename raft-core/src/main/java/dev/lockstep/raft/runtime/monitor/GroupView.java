@@ -305,12 +305,23 @@ public final class GroupView {
         if (mayAwaitVoters) {
             hasUnopenedVoters = core.hasUnopenedVoters();
         }
+        updateIndexes(core);
+        updateBacklog(core, unfinished);
+    }
+
+    /**
+     * Also called within a turn, before a call completes with an index that the status must show.
+     */
+    public void updateIndexes(RaftCore core) {
         LAST_INDEX.lazySet(this, core.lastIndex());
         COMMIT_INDEX.lazySet(this, core.commitIndex());
         if (core.self().isWitness()) {
             appliedIndex = core.appliedIndex(); // a witness bypasses the applier
         }
-        updateBacklog(core, unfinished);
+        long snapshot = core.snapshotIndex();
+        if (snapshotIndex != snapshot) {
+            snapshotIndex = snapshot;
+        }
     }
 
     private void updateBacklog(RaftCore core, int unfinished) {
@@ -322,10 +333,6 @@ public final class GroupView {
         boolean lags = core.lagsForFullDisk();
         if (lagsForFullDisk != lags) {
             lagsForFullDisk = lags;
-        }
-        long snapshot = core.snapshotIndex();
-        if (snapshotIndex != snapshot) {
-            snapshotIndex = snapshot;
         }
     }
 

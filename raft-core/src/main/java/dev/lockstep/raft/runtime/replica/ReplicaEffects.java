@@ -146,6 +146,10 @@ final class ReplicaEffects implements Effect.Runner {
 
     @Override
     public void changeDone(Effect.ChangeDone effect) {
+        // The core reports the configuration later in this turn, when the caller may have read it.
+        driver.publishIndexes();
+        context.view()
+                .configurationChanged(new Configuration(effect.index(), effect.membership(), true));
         admin.coordinator.changeDone(effect);
     }
 

@@ -48,6 +48,7 @@ final class ReplicaSnapshotOwner implements SnapshotOwner {
     @Override
     public void step(Event event) {
         driver.step(event);
+        driver.publishIndexes(); // the calls that wait for a snapshot complete next
     }
 
     @Override

@@ -217,6 +217,13 @@ public final class CoreDriver implements OptionsSource {
                         bug);
     }
 
+    /** Shows the core's indexes in the status before the turn ends. */
+    public void publishIndexes() {
+        if (!closed) {
+            context.view().updateIndexes(core);
+        }
+    }
+
     public boolean isTickDue() {
         return isTickDue;
     }
