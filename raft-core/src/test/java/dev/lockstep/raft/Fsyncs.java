@@ -2,6 +2,7 @@ package dev.lockstep.raft;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -23,6 +24,8 @@ public final class Fsyncs {
         try (Recording recording = new Recording()) {
             recording.enable("jdk.FileForce").withoutThreshold().withoutStackTrace();
             recording.enable("jdk.FileWrite").withoutThreshold().withoutStackTrace();
+            // JDK 25 records a positional write only if reads are enabled too.
+            recording.enable("jdk.FileRead").withThreshold(Duration.ofDays(1));
             recording.start();
             action.call();
             recording.stop();

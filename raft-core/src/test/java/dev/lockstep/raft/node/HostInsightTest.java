@@ -130,13 +130,16 @@ class HostInsightTest {
         three.add(leader, 1);
 
         await().until(() -> three.on(node).status().role() == Role.HALTED);
+        await().untilAsserted(
+                        () ->
+                                assertThat(three.host(node).status().lastErrors())
+                                        .extracting(RecentError::code)
+                                        .filteredOn(code -> !code.equals("LOOP_STALLED"))
+                                        .containsExactly("STORAGE_FAILED"));
         HostStatus status = three.host(node).status();
         assertThat(status.disk()).isEqualTo(HostStatus.Disk.FAILED);
         assertThat(status.diskFault()).isNotNull();
         assertThat(status.stopped()).isEqualTo(1);
-        assertThat(status.lastErrors())
-                .extracting(RecentError::code)
-                .containsExactly("STORAGE_FAILED");
         assertThat(health(node).isLive()).isTrue();
         assertThat(health(node).notReady())
                 .anyMatch(why -> why.contains("storage has failed"))

@@ -66,12 +66,20 @@ class OverloadedHostTest {
         }
     }
 
+    /**
+     * The backlog falls in the turn after the applied index has risen. A report follows that turn.
+     */
+    private static void awaitIdle(RaftGroup group) {
+        await().until(() -> group.status().applied() > 0);
+        await().until(() -> get(group.report()).status().backlog().unappliedBytes() == 0);
+    }
+
     @Test
     void overloadRejectionDoesNotDelayLaterProposals() throws Exception {
         three.startAll(Slow::new);
         String leader = three.leader();
         RaftGroup group = three.on(leader);
-        await().until(() -> group.status().applied() > 0);
+        awaitIdle(group);
         clock.stoppedAt = Clock.SYSTEM.nanoTime(); // no timer fires from here on
 
         CompletableFuture<Payload> first = group.propose(Payload.of(1));
@@ -89,7 +97,7 @@ class OverloadedHostTest {
     void retryHintGrowsDuringAStall() throws Exception {
         three.startAll(Slow::new);
         RaftGroup group = three.on(three.leader());
-        await().until(() -> group.status().applied() > 0);
+        awaitIdle(group);
         CompletableFuture<Payload> first = group.propose(Payload.of(1));
         await().until(() -> group.status().backlog().unappliedBytes() == WEIGHT);
         await().until(
@@ -100,7 +108,7 @@ class OverloadedHostTest {
                                     && overloaded.retryAfter().compareTo(Duration.ofMillis(500))
                                             > 0;
                         });
-        mayApply.release(1);
+        mayApply.release(3);
         assertThat(get(first).asLong()).isEqualTo(1);
     }
 
