@@ -122,6 +122,11 @@
         <!-- Threads that do so in one JVM, which is cheaper. Tests that touch JVM-wide state then need @Isolated. -->
         <lockstep.concurrent>false</lockstep.concurrent>
         <lockstep.threads>2</lockstep.threads>
+        <!-- A test without its own @Timeout is interrupted after this time, and prints all threads to its report. -->
+        <lockstep.test-timeout>5m</lockstep.test-timeout>
+        <!-- join() ignores that interrupt, so a test JVM is killed after this many seconds. -->
+        <surefire.timeout>1200</surefire.timeout>
+        <failsafe.timeout>${surefire.timeout}</failsafe.timeout>
         <!-- True with -Plong; tests read the system property of the same name. -->
         <lockstep.long>false</lockstep.long>
         <!-- JUnit tags: "slow" tests run with CI=true or -Plong, "long" tests with -Plong only. -->
@@ -402,6 +407,9 @@
                                 junit.jupiter.execution.parallel.config.strategy=fixed
                                 junit.jupiter.execution.parallel.config.fixed.parallelism=${lockstep.threads}
                                 junit.jupiter.testclass.order.default=org.junit.jupiter.api.ClassOrderer$DisplayName
+                                junit.jupiter.execution.timeout.default=${lockstep.test-timeout}
+                                junit.jupiter.execution.timeout.threaddump.enabled=true
+                                junit.jupiter.execution.timeout.mode=disabled_on_debug
                             </configurationParameters>
                         </properties>
                         <enableAssertions>true</enableAssertions>
@@ -426,6 +434,13 @@
                     <configuration>
                         <useModulePath>false</useModulePath>
                         <forkCount>${lockstep.forks}</forkCount>
+                        <properties>
+                            <configurationParameters>
+                                junit.jupiter.execution.timeout.default=${lockstep.test-timeout}
+                                junit.jupiter.execution.timeout.threaddump.enabled=true
+                                junit.jupiter.execution.timeout.mode=disabled_on_debug
+                            </configurationParameters>
+                        </properties>
                         <enableAssertions>true</enableAssertions>
                         <trimStackTrace>false</trimStackTrace>
                         <statelessTestsetInfoReporter>
@@ -784,6 +799,8 @@
                 <lockstep.ci>true</lockstep.ci>
                 <skipITs>${skipTests}</skipITs>
                 <excludedGroups>long</excludedGroups>
+                <lockstep.test-timeout>30m</lockstep.test-timeout>
+                <surefire.timeout>3600</surefire.timeout>
             </properties>
         </profile>
         <profile>
@@ -810,6 +827,8 @@
                 <skipITs>${skipTests}</skipITs>
                 <lockstep.long>true</lockstep.long>
                 <excludedGroups/>
+                <lockstep.test-timeout>2h</lockstep.test-timeout>
+                <surefire.timeout>14400</surefire.timeout>
                 <argLine>-XX:+UseSerialGC</argLine>
             </properties>
         </profile>
@@ -915,6 +934,8 @@
             </activation>
             <properties>
                 <excludedGroups/>
+                <lockstep.test-timeout>2h</lockstep.test-timeout>
+                <surefire.timeout>14400</surefire.timeout>
             </properties>
         </profile>
         <profile>
@@ -939,6 +960,8 @@
             </activation>
             <properties>
                 <excludedGroups/>
+                <lockstep.test-timeout>2h</lockstep.test-timeout>
+                <surefire.timeout>14400</surefire.timeout>
                 <skipITs>${skipTests}</skipITs>
             </properties>
         </profile>
