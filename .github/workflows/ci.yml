@@ -1,4 +1,4 @@
-# Runs the stages of .ci/run, each on a runner of its own.
+# Runs the README's two commands and the stages of .ci/run, each on a runner of its own.
 name: CI
 
 on:
@@ -10,6 +10,26 @@ permissions:
   contents: read
 
 jobs:
+  readme:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        java: [17, 25] # the oldest supported JDK, and the newest with long-term support
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: ${{ matrix.java }}
+          cache: maven
+      # CI=true would add the checks that the stages run.
+      - run: env -u CI examples/kv/demo --check
+      - run: env -u CI mvn -B -ntp verify
+
   stage:
     # Not ubuntu-latest: the tests need Redis 7.0, which this release packages.
     runs-on: ubuntu-24.04
