@@ -47,7 +47,7 @@ public final class ApplyLoops {
     private final List<Named> loops = new CopyOnWriteArrayList<>();
 
     /** Loops released by slow machines, kept for reuse. */
-    private final Deque<EventLoop> spare = new ArrayDeque<>();
+    private final Deque<ApplyScheduler> spare = new ArrayDeque<>();
 
     /** Null if loops cannot stall, as in a simulation. */
     private @Nullable LoopWatch watch;
@@ -104,7 +104,7 @@ public final class ApplyLoops {
     /** Releases the group's dedicated loop, if any, once no task of the group runs on it. */
     public synchronized void release(ApplyQueue queue) {
         if (slow.removeIf(each -> each.queue == queue)) {
-            spare.push(queue.scheduler().loop());
+            spare.push(queue.scheduler());
         }
     }
 
@@ -157,7 +157,7 @@ public final class ApplyLoops {
             each.passedChecks = each.queue.checkSlow() ? 0 : each.passedChecks + 1;
             if (each.passedChecks >= CHECKS_TO_RECOVER) {
                 all.remove();
-                spare.push(each.queue.scheduler().loop());
+                spare.push(each.queue.scheduler());
                 each.queue.moveTo(nextScheduler());
             }
         }
@@ -171,6 +171,7 @@ public final class ApplyLoops {
             // An isolated queue runs here once more if that turn was requested before it moved.
             // It then exchanges its dedicated loop for this one.
             release(queue);
+            queue.moveTo(scheduler);
             if (slow.size() < MAX_DEDICATED_LOOPS) {
                 EventLoop next = acquireLoop(queue);
                 if (next != null) {
@@ -183,8 +184,12 @@ public final class ApplyLoops {
 
     /** Returns a free loop, or null if no thread can be started. The next check retries. */
     private @Nullable EventLoop acquireLoop(ApplyQueue queue) {
-        if (!spare.isEmpty()) {
-            return spare.pop();
+        for (Iterator<ApplyScheduler> all = spare.iterator(); all.hasNext(); ) {
+            ApplyScheduler released = all.next();
+            if (released.isIdle()) { // a machine may have got stuck just as it was released
+                all.remove();
+                return released.loop();
+            }
         }
         try {
             return startLoop();
@@ -205,9 +210,14 @@ public final class ApplyLoops {
 
     private void isolate(ApplyQueue queue, ApplyScheduler from, EventLoop next) {
         EventLoop own = from.loop();
+        if (!from.moveAwayFrom(queue, next)) {
+            // The turn ended while the loop started. The queue that runs now may never return.
+            spare.push(new ApplyScheduler(next));
+            return;
+        }
         slow.add(new Slow(queue));
         queue.moveTo(new ApplyScheduler(own));
-        from.moveTo(next);
+
         LOG.info(
                 "The state machine of group {} is slow. It keeps loop {}, and the "
                         + "groups that it blocked move to another loop",

@@ -36,16 +36,30 @@ public final class ApplyScheduler {
             }
         }
 
+        private synchronized @Nullable ApplyQueue takeNext() {
+            ApplyQueue next = worker == this ? due.poll() : null;
+            running = next;
+            return next;
+        }
+
+        /** Excludes {@link #takeNext}, so that no other queue can be left behind on this loop. */
+        synchronized boolean replaceWhileRunning(ApplyQueue queue, Worker next) {
+            if (running != queue) {
+                return false;
+            }
+            worker = next;
+            return true;
+        }
+
         @Override
         public void run() {
             scheduled.set(false);
             try {
-                for (int ran = 0; ran < MAX_TURNS_PER_RUN && worker == this; ran++) {
-                    ApplyQueue next = due.poll();
+                for (int ran = 0; ran < MAX_TURNS_PER_RUN; ran++) {
+                    ApplyQueue next = takeNext();
                     if (next == null) {
                         break;
                     }
-                    running = next;
                     next.run();
                     turns.incrementAndGet();
                     if (next.hadLongTurn()) {
@@ -100,10 +114,20 @@ public final class ApplyScheduler {
         return !due.isEmpty();
     }
 
-    /** Moves the waiting queues to another loop. The running queue stays on the old one. */
-    void moveTo(EventLoop other) {
+    boolean isIdle() {
+        return !hasWaiting() && running() == null;
+    }
+
+    /**
+     * Moves the waiting queues to another loop, and returns true, if the given queue still runs on
+     * the old one.
+     */
+    boolean moveAwayFrom(ApplyQueue blocking, EventLoop other) {
         Worker next = new Worker(other);
-        worker = next;
-        next.schedule();
+        boolean moved = worker.replaceWhileRunning(blocking, next);
+        if (moved) {
+            next.schedule();
+        }
+        return moved;
     }
 }

@@ -112,7 +112,7 @@ class ApplyLoopsTest {
     }
 
     @Test
-    void queueWhoseTurnEndsWhileItIsIsolatedKeepsOneDedicatedLoop() {
+    void queueWhoseTurnEndsWhileItIsIsolatedIsNotLeftBehindAStuckOne() {
         CompletableFuture<Void> slowStarted = new CompletableFuture<>();
         CompletableFuture<Void> slowMayEnd = new CompletableFuture<>();
         CompletableFuture<Void> otherStarted = new CompletableFuture<>();
@@ -123,7 +123,7 @@ class ApplyLoopsTest {
                     slowMayEnd.join();
                     nowNanos += 15_000_000; // ends the turn
                 });
-        slow.execute(() -> assertMovesAway(other, begun.get(0)));
+        slow.execute(() -> done.add("slow"));
         other.execute(
                 () -> {
                     otherStarted.complete(null);
@@ -139,27 +139,46 @@ class ApplyLoopsTest {
         slowStarted.join();
         loops.check();
         loops.check();
-        otherMayEnd.complete(null);
-        firstLoop.join();
+        try {
+            loops.check();
+            loops.check();
+            begun.get(1).runAll();
+            slow.execute(() -> done.add("slow again"));
+            begun.get(1).runAll();
 
-        begun.get(1).runAll();
-        for (int i = 0; i < 50; i++) {
-            loops.check(); // the slow queue recovers
+            assertThat(done).containsExactly("slow", "slow again");
+            assertThat(begun).hasSize(2);
+        } finally {
+            otherMayEnd.complete(null);
+            firstLoop.join();
         }
-        other.execute(() -> assertMovesAway(slow, begun.get(1)));
-        begun.get(0).runAll();
-
-        assertThat(done).containsExactly("other", "slow");
-        assertThat(begun).hasSize(2);
     }
 
-    /** Called during a turn, which must not delay the given queue. */
-    private void assertMovesAway(ApplyQueue blocked, ManualLoop target) {
-        blocked.execute(() -> done.add(blocked.group().name()));
-        loops.check();
-        loops.check();
-        target.runAll();
-        assertThat(done).endsWith(blocked.group().name());
+    @Test
+    void loopOfAMachineThatGetsStuckAsItRecoversIsNotReused() {
+        holdUp(() -> {});
+        begun.get(1).runAll();
+        for (int i = 0; i < 39; i++) {
+            loops.check();
+        }
+        ApplyQueue third = loops.queue(GroupId.of("third"));
+        other.execute(
+                () -> {
+                    third.execute(() -> done.add("third"));
+                    loops.check();
+                    loops.check();
+                });
+
+        slow.execute(
+                () -> {
+                    loops.check();
+                    begun.get(1).runAll();
+                });
+        begun.get(0).runAll();
+
+        assertThat(begun).hasSize(3);
+        begun.get(2).runAll();
+        assertThat(done).endsWith("third");
     }
 
     /** There may be too many threads already. */
