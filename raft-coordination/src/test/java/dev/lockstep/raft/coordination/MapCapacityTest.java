@@ -100,9 +100,15 @@ class MapCapacityTest {
      */
     public static void main(String[] args) throws Exception {
         try (RaftCluster cluster = RaftCluster.real(3)) {
+            // A client's name adds about 1 KB to each lease, for which this heap's quota is too
+            // small.
             List<Coordination> members =
                     cluster.nodes().stream()
-                            .map(node -> Coordination.open(cluster.host(node)))
+                            .map(
+                                    node ->
+                                            Coordination.builder()
+                                                    .clientName("")
+                                                    .open(cluster.host(node)))
                             .toList();
             Coordination coordination = members.get(0);
             DistributedMap map = coordination.map("services");

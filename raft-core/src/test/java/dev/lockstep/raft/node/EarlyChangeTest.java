@@ -235,7 +235,7 @@ class EarlyChangeTest {
     void timeoutNamesWhatTheChangeWaitedFor() throws Exception {
         RaftGroup group =
                 start("n1", LONG_TIMEOUTS.with().proposalTimeout(Duration.ofMillis(300)).build());
-        ThreeHosts.get(group.awaitLeader());
+        ThreeHosts.get(group.awaitReady());
         assertThatThrownBy(
                         () ->
                                 ThreeHosts.get(
