@@ -34,6 +34,7 @@ class ConfiguredWitnessTest {
     private final Map<String, RaftHost> hosts = new TreeMap<>();
     private String witness = "w";
     private boolean shared;
+    private RaftOptions options = OPTIONS;
 
     @AfterEach
     void stopAll() throws IOException {
@@ -74,6 +75,7 @@ class ConfiguredWitnessTest {
 
     @Test
     void witnessIsAddedToAGroupThatWasBootstrappedWithoutIt() {
+        options = ThreeHosts.stableLeader(OPTIONS).build();
         List.of("n1", "n2", "w").forEach(this::start);
         List<NodeId> founders = List.of(NodeId.of("n1"), NodeId.of("n2"));
         RaftGroup group = hosts.get("n1").open("sum", founders, new SumMachine());
@@ -239,7 +241,7 @@ class ConfiguredWitnessTest {
                         .witnesses(witness)
                         .storage(disks.computeIfAbsent(node, n -> new MemoryStorage()))
                         .transport(network.transport())
-                        .options(OPTIONS);
+                        .options(options);
         return node.equals(witness)
                 ? builder
                 : builder.applicationVersion(2).sharedMembership(shared);

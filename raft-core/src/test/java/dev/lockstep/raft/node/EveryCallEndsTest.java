@@ -156,6 +156,12 @@ class EveryCallEndsTest {
         }
     }
 
+    /** Keeps the group's startup out of the short proposal timeout. */
+    private static RaftSession openSession(RaftGroup group) throws Exception {
+        get(group.awaitReady());
+        return get(group.openSession());
+    }
+
     private void endAll() throws Exception {
         checkEnds(WITHOUT_DEADLINE);
         free.countDown();
@@ -167,7 +173,7 @@ class EveryCallEndsTest {
     void callsEndOnAClosedGroupAndAClosedHost() throws Exception {
         RaftHost host = cluster.startAlone("n1");
         RaftGroup group = host.open("sum", ALONE, new SumMachine());
-        RaftSession session = get(group.openSession());
+        RaftSession session = openSession(group);
         group.close();
         callAll(host, group);
         callAll(RaftSession.class, session);
@@ -189,7 +195,7 @@ class EveryCallEndsTest {
                     }
                 };
         RaftGroup group = host.open("sum", ALONE, broken);
-        RaftSession session = get(group.openSession());
+        RaftSession session = openSession(group);
         calls.put("the one that breaks it", group.propose(Payload.of(1)));
         checkEnds(Set.of());
         await().until(() -> group.status().fault() != null);
@@ -235,7 +241,7 @@ class EveryCallEndsTest {
         try {
             RaftHost host = cluster.calledBackBy(executor).startAlone("n1");
             RaftGroup group = host.open("sum", ALONE, new SumMachine());
-            RaftSession session = get(group.openSession());
+            RaftSession session = openSession(group);
             executor.execute(
                     () -> {
                         try {

@@ -157,8 +157,14 @@ class FailedStoreTest {
         CountDownLatch applies = new CountDownLatch(1);
         CountDownLatch mayApply = new CountDownLatch(1);
         store.failsToSync = true;
-        store.beforeSync = () -> pass(applies);
+        CountDownLatch syncs = new CountDownLatch(1);
+        store.beforeSync =
+                () -> {
+                    syncs.countDown();
+                    pass(applies);
+                };
         CompletableFuture<Long> unusedSnapshot = group.snapshot();
+        pass(syncs); // or the blocked command could be queued before the snapshot's capture
         store.beforeApply =
                 () -> {
                     applies.countDown();

@@ -60,7 +60,10 @@ class FlightRecordingTest {
                                         @Override
                                         public void loopStalled(
                                                 String loop, Duration since, String stack) {
-                                            stalled.countDown();
+                                            // A busy machine stalls other loops too.
+                                            if (stack.contains("Slow.apply")) {
+                                                stalled.countDown();
+                                            }
                                         }
                                     })
                     .startAll(Slow::new);

@@ -173,12 +173,22 @@ class HostMetricsTest {
 
     @Test
     void everyHopOfAProposalIsMeasured() throws Exception {
+        three.options(ThreeHosts.stableLeader(RaftOptions.defaults()).build());
         three.measuredBy(this::on).startAll(SumMachine::new);
         String leader = three.leader();
         String follower = three.follower();
         three.add(leader, 10);
         await().until(() -> three.on(follower).status().applied() >= 11);
 
+        // A commit needs only two disks, and each thread reports after it has done its work.
+        await().untilAsserted(() -> assertTenProposalsWereMeasured(leader, follower));
+
+        three.add(follower, 3); // forwarded to the leader
+        await().until(() -> on(follower).times("complete") == 3);
+        assertThat(on(leader).times("complete")).isEqualTo(10);
+    }
+
+    private void assertTenProposalsWereMeasured(String leader, String follower) {
         Counting here = on(leader);
         assertThat(here.times("opened")).isEqualTo(1);
         assertThat(here.times("mailbox")).isPositive();
@@ -195,19 +205,15 @@ class HostMetricsTest {
                 .isGreaterThanOrEqualTo(here.sum("log bytes"));
         assertThat(here.times("commit")).isEqualTo(10); // each waited for the previous one
         assertThat(here.sum("commit")).isPositive();
-        await().until(() -> here.sum("entries") == 11);
+        assertThat(here.sum("entries")).isEqualTo(11);
         assertThat(here.sum("apply")).isPositive();
-        await().until(() -> here.times("complete") == 10);
+        assertThat(here.times("complete")).isEqualTo(10);
         assertThat(here.sum("total")).isGreaterThan(here.sum("commit") + here.sum("complete"));
         assertThat(here.times("election")).isPositive();
         assertThat(here.times("led here")).isEqualTo(1);
         assertThat(on(follower).times("led elsewhere")).isEqualTo(1);
         assertThat(on(follower).times("commit") + on(follower).times("complete")).isZero();
         assertThat(on(follower).sum("log bytes")).isEqualTo(here.sum("log bytes"));
-
-        three.add(follower, 3); // forwarded to the leader
-        await().until(() -> on(follower).times("complete") == 3);
-        assertThat(here.times("complete")).isEqualTo(10);
     }
 
     @Test

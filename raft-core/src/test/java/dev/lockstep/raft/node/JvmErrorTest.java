@@ -34,6 +34,7 @@ class JvmErrorTest {
 
     private final MemoryStorage storage = new MemoryStorage();
     private final List<String> events = new CopyOnWriteArrayList<>();
+    private final CompletableFuture<Void> leadershipTaken = new CompletableFuture<>();
     private final AtomicInteger readsUntilError = new AtomicInteger();
     private volatile String failingThread = "";
     private volatile Error error = new OutOfMemoryError("Java heap space");
@@ -176,6 +177,7 @@ class JvmErrorTest {
         try (RaftHost host = builder().start()) {
             RaftGroup group = ready(host, new SumMachine());
             RaftSession session = get(group.openSession());
+            get(leadershipTaken); // only an announced leadership is reported as lost
             storage.failNextSync = new IOException(error);
 
             assertThat(failureOf(group.openSession()))
@@ -325,6 +327,11 @@ class JvmErrorTest {
                                 .build())
                 .listener(
                         new RaftListener() {
+                            @Override
+                            public void leadershipTaken(GroupId group, long term) {
+                                leadershipTaken.complete(null);
+                            }
+
                             @Override
                             public void leadershipLost(GroupId group, long term) {
                                 events.add("leadership lost");

@@ -28,9 +28,7 @@ class OverloadedHostTest {
     private final Semaphore mayApply = new Semaphore(0);
     private final ThreeHosts three =
             new ThreeHosts(
-                            RaftOptions.defaults()
-                                    .with()
-                                    .electionTimeout(Duration.ofSeconds(1))
+                            ThreeHosts.stableLeader(RaftOptions.defaults())
                                     .maxUnappliedBytes(WEIGHT)
                                     .build())
                     .timedBy(clock);

@@ -47,7 +47,7 @@ class RemovedGroupTest {
 
     @Test
     void formerMemberCanBeRemovedAndRejoinWithANewIncarnation() throws Exception {
-        cluster.startAll(SumMachine::new);
+        cluster.options(ThreeHosts.stableLeader(OPTIONS).build()).startAll(SumMachine::new);
         cluster.add("n1", 3);
         RaftGroup leader = cluster.on(cluster.leader());
         String other = cluster.follower();
@@ -78,6 +78,7 @@ class RemovedGroupTest {
 
     @Test
     void memberIsRemovedOnlyWhenForcedAndThenIsNoLongerRecognized() throws Exception {
+        cluster.options(ThreeHosts.stableLeader(OPTIONS).build());
         cluster.startAll(SumMachine::new);
         cluster.add("n1", 3);
         String other = cluster.follower();

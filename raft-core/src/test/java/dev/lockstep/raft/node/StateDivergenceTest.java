@@ -4,15 +4,19 @@ import static dev.lockstep.raft.node.ThreeHosts.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.lockstep.raft.message.StateVerdict;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
+import dev.lockstep.raft.spi.Transport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -20,6 +24,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -40,14 +45,13 @@ class StateDivergenceTest {
     private final ThreeHosts cluster = new ThreeHosts(OPTIONS).listenedToBy(node -> alarm());
 
     private static final class Flippable extends SumMachine {
-        volatile long flip;
+        final AtomicLong flip = new AtomicLong();
         volatile Runnable beforeHash = () -> {};
         volatile Runnable beforeQuery = () -> {};
 
         @Override
         public Payload apply(Command command) {
-            sum += flip;
-            flip = 0;
+            sum += flip.getAndSet(0);
             return super.apply(command);
         }
 
@@ -96,7 +100,7 @@ class StateDivergenceTest {
     }
 
     private void flipAndExpectToStop(String victim, String other) throws Exception {
-        machines.get(victim).flip = 1;
+        machines.get(victim).flip.set(1);
         RaftGroup stopped = cluster.on(victim);
         await().atMost(Duration.ofSeconds(60))
                 .ignoreExceptions()
@@ -130,7 +134,9 @@ class StateDivergenceTest {
         propose(cluster.on("n1"), 5);
         String victim = cluster.leader().equals("n3") ? "n2" : "n3";
         flipAndExpectToStop(victim, "n1");
-        assertThat(alarms).anyMatch(alarm -> alarm.contains(victim + "/"));
+        await().pollDelay(Duration.ZERO)
+                .untilAsserted(
+                        () -> assertThat(alarms).anyMatch(alarm -> alarm.contains(victim + "/")));
         cluster.stop(victim);
         start(victim);
         propose(cluster.on("n1"), 25);
@@ -152,9 +158,25 @@ class StateDivergenceTest {
                 .until(() -> get(cluster.on(other).propose(Payload.of(1))) != null);
     }
 
+    private static Transport holdingVerdicts(Transport carrier, CompletableFuture<Void> released) {
+        return new PassingTransport(carrier) {
+            @Override
+            public boolean send(NodeId to, Envelope envelope) {
+                if (!(envelope.message() instanceof StateVerdict)) {
+                    return super.send(to, envelope);
+                }
+                CompletableFuture<Void> unused = released.thenRun(() -> carrier.send(to, envelope));
+                return true;
+            }
+        };
+    }
+
     /** The query is running when the replica learns that it has diverged. */
     @Test
     void inFlightLocalReadFailsOnADivergedReplica() throws Exception {
+        CompletableFuture<Void> queryBegun = new CompletableFuture<>();
+        cluster.options(ThreeHosts.stableLeader(OPTIONS).build())
+                .through(carrier -> holdingVerdicts(carrier, queryBegun));
         startAll();
         String victim = cluster.follower();
         Flippable machine = machines.get(victim);
@@ -163,10 +185,10 @@ class StateDivergenceTest {
         RaftGroup wrong = cluster.on(victim);
         // Only a hash that reveals the difference may block: an opening replica hashes too.
         get(wrong.awaitReady());
-        machine.flip = 1;
+        machine.flip.set(1);
         machine.beforeHash =
                 () -> {
-                    if (machine.flip == 0) {
+                    if (machine.flip.get() == 0) {
                         hash.here();
                     }
                 };
@@ -177,6 +199,7 @@ class StateDivergenceTest {
             CompletableFuture<Payload> read = wrong.read(Payload.EMPTY, ReadLevel.LOCAL);
             hash.end();
             query.awaitBegun();
+            queryBegun.complete(null);
             assertThat(read)
                     .failsWithin(Duration.ofSeconds(15))
                     .withThrowableThat()
@@ -185,10 +208,12 @@ class StateDivergenceTest {
             hash.end();
             query.end();
         }
+        cluster.stop(victim); // or the closing leader may wait for it to take over
     }
 
     @Test
     void replicasThatAgreeKeepRunning() throws Exception {
+        cluster.options(ThreeHosts.stableLeader(OPTIONS).build());
         startAll();
         propose(cluster.on("n1"), 100);
         for (RaftGroup group : cluster.groups()) {

@@ -51,6 +51,13 @@ final class ThreeHosts implements AutoCloseable {
         NODES.forEach(node -> disks.put(node, new MemoryStorage()));
     }
 
+    /** Returns options under which a busy machine deposes no leader, yet retries stay prompt. */
+    static RaftOptions.Builder stableLeader(RaftOptions options) {
+        return options.with()
+                .electionTimeout(Duration.ofSeconds(10))
+                .heartbeatInterval(Duration.ofMillis(50));
+    }
+
     /** For hosts that start from now on. */
     ThreeHosts options(RaftOptions next) {
         options = next;

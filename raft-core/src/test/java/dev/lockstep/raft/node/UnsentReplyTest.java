@@ -22,7 +22,9 @@ import org.junit.jupiter.api.Timeout;
 class UnsentReplyTest {
     /** A deadline longer than the test's timeout, so a test cannot pass by waiting for it. */
     private static final RaftOptions LONG_TIMEOUTS =
-            RaftOptions.defaults().with().proposalTimeout(Duration.ofMinutes(10)).build();
+            ThreeHosts.stableLeader(RaftOptions.defaults())
+                    .proposalTimeout(Duration.ofMinutes(10))
+                    .build();
 
     private static final int MOST_BYTES = 16 << 20;
 

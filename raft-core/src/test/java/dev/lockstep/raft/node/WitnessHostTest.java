@@ -101,7 +101,9 @@ class WitnessHostTest {
         assertThat(groups.get(leader).status().runsOnWitness()).isFalse();
         stop(other);
         assertThat(get(groups.get(leader).propose(Payload.of(2))).asLong()).isEqualTo(3);
-        assertThat(groups.get(leader).status().runsOnWitness()).isTrue();
+        await().pollDelay(Duration.ZERO)
+                .untilAsserted(
+                        () -> assertThat(groups.get(leader).status().runsOnWitness()).isTrue());
         for (int i = 0; i < 200; i++) {
             get(groups.get(leader).propose(Payload.of(1)));
         }
@@ -114,8 +116,13 @@ class WitnessHostTest {
         await().until(() -> !groups.get(leader).status().runsOnWitness());
         RaftGroup ofWitness = groups.get("n3");
         await().until(() -> ofWitness.status().commit() == groups.get(leader).status().commit());
-        assertThat(ofWitness.status().applied()).isEqualTo(ofWitness.status().commit());
-        assertThat(alerts).containsSubsequence(true, false);
+        await().pollDelay(Duration.ZERO)
+                .untilAsserted(
+                        () ->
+                                assertThat(ofWitness.status().applied())
+                                        .isEqualTo(ofWitness.status().commit()));
+        await().pollDelay(Duration.ZERO)
+                .untilAsserted(() -> assertThat(alerts).containsSubsequence(true, false));
         stop(leader);
         CompletableFuture<Payload> sum = witness.propose(Payload.of(1));
         assertThat(get(sum).asLong()).as("the other full replica leads").isEqualTo(204);
