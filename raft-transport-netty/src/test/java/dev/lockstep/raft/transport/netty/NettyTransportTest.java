@@ -116,7 +116,10 @@ class NettyTransportTest extends LeakChecked {
                 Samples.append("n1", 1, Payload.of(1)),
                 Samples.append("n1", 2, Payload.of(2)));
         n2.awaitReceived(2);
-        await().until(() -> n2.events.get(n2.events.size() - 1).equals("endOfBatch"));
+        await().until(
+                        () ->
+                                n2.events.lastIndexOf("endOfBatch")
+                                        > n2.events.lastIndexOf("received"));
         assertThat(n2.threads).containsOnly("lockstep-net-n2");
         assertThat(n2.inLoop(() -> Thread.currentThread().getName())).isEqualTo("lockstep-net-n2");
         assertThat(n2.events).containsSubsequence("received", "received", "endOfBatch");
@@ -357,7 +360,7 @@ class NettyTransportTest extends LeakChecked {
             }
             assertThat(n1.counters().sendsRefused()).isEqualTo(1);
             for (int i = 0; i < accepted; i++) {
-                assertThat(n2.read()).isInstanceOf(Frame.Data.class);
+                assertThat(n2.readSkippingPings()).isInstanceOf(Frame.Data.class);
             }
             await().until(() -> n1.send("n2", big));
             n2.close();
@@ -381,7 +384,10 @@ class NettyTransportTest extends LeakChecked {
             Envelope heartbeat = new Envelope(7, big.from(), new Heartbeat(1, 0, 0));
             assertThat(n1.send("n2", heartbeat)).isTrue();
             int before = 0;
-            while (!((Frame.Data) n2.read()).envelope().message().equals(heartbeat.message())) {
+            while (!((Frame.Data) n2.readSkippingPings())
+                    .envelope()
+                    .message()
+                    .equals(heartbeat.message())) {
                 before++;
             }
             // What the socket had already: two times 128 KiB, and what the system adds.

@@ -81,6 +81,15 @@ public final class RawPeer implements AutoCloseable {
         return held.remove();
     }
 
+    /** Skips the pings that a host sends once a test has taken a keepalive interval. */
+    Frame readSkippingPings() throws IOException {
+        Frame next = read();
+        while (next == Frame.Signal.PING) {
+            next = read();
+        }
+        return next;
+    }
+
     /** Whether the other side has sent anything that wasn't read. */
     boolean hasAnswer() throws IOException {
         return in.available() > 0;

@@ -66,7 +66,9 @@ class RefusalTest extends LeakChecked {
                                                                 .contains("Correct the address");
                                                     }));
         }
-        assertThat(n1.events).contains("refused n2").doesNotContain("connected n2");
+        assertThat(n1.inLoop(() -> List.copyOf(n1.events)))
+                .contains("refused n2")
+                .doesNotContain("connected n2");
     }
 
     @Test
@@ -187,7 +189,7 @@ class RefusalTest extends LeakChecked {
             holder.send(new Codec().encode(Samples.append("n2", 1, Payload.of("still here"))));
             n1.awaitReceived(1);
             assertThat(n1.send("n2", Samples.append("n1", 1, Payload.EMPTY))).isTrue();
-            assertThat(dialled.read()).isInstanceOf(Frame.Data.class);
+            assertThat(dialled.readSkippingPings()).isInstanceOf(Frame.Data.class);
             assertThat(n1.events).doesNotContain("disconnected n2");
             holder.close();
             dialled.close();

@@ -75,7 +75,7 @@ class RememberedPeersTest extends LeakChecked {
             decide(0, null);
             n1.awaitEvent("connected n2");
             assertThat(n1.send("n2", Samples.append("n1", 1, Payload.EMPTY))).isTrue();
-            assertThat(n2.read()).isInstanceOf(Frame.Data.class);
+            assertThat(n2.readSkippingPings()).isInstanceOf(Frame.Data.class);
             n2.close();
         }
     }
@@ -124,8 +124,7 @@ class RememberedPeersTest extends LeakChecked {
             throws IOException {
         TestHost n1 =
                 startHeld(TestNet.FAST.with().handshakeTimeout(Duration.ofMillis(100)).build());
-        try (RawPeer peer = RawPeer.dial(n1.address())) {
-            peer.send(HandshakeFrames.magic(), RawPeer.hello(Samples.identity("n2", 4), "n1"));
+        try (RawPeer peer = dialWithHello(n1, Samples.identity("n2", 4))) {
             assertThat(peer.closedByOther()).isTrue();
         }
         assertThat(n1.counters().handshakeTimeouts()).isEqualTo(1);
@@ -137,11 +136,21 @@ class RememberedPeersTest extends LeakChecked {
         n1.memory = (peer, verdict) -> verdict.accept(null);
         // Whom nobody greeted holds no claim: another directory of that node may come.
         HostIdentity other = Samples.identity("n2", 1);
-        RawPeer.greet(
-                        n1,
-                        new HostIdentity(
-                                other.cluster(), other.node(), Samples.uuidOf("other"), 1, 1))
-                .close();
+        HostIdentity replaced =
+                new HostIdentity(other.cluster(), other.node(), Samples.uuidOf("other"), 1, 1);
+        try (RawPeer peer = dialWithHello(n1, replaced)) {
+            assertThat(peer.read()).isInstanceOf(Frame.HelloAck.class);
+        }
+    }
+
+    /** Occupies the host's loop, so the Hello is sent before the handshake's timeout starts. */
+    private static RawPeer dialWithHello(TestHost host, HostIdentity as) {
+        return host.inLoop(
+                () -> {
+                    RawPeer peer = RawPeer.dial(host.address());
+                    peer.send(HandshakeFrames.magic(), RawPeer.hello(as, host.node.value()));
+                    return peer;
+                });
     }
 
     @Test
