@@ -8,6 +8,7 @@ import dev.lockstep.raft.jackson.JsonCodecs;
 import dev.lockstep.raft.jackson.JsonStateMachine;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
@@ -21,6 +22,7 @@ import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -40,6 +42,14 @@ class JsonReplayTest {
 
     private static final Codecs<Sell, Sold, Sold> CODECS =
             JsonCodecs.of(Sell.class, Sold.class, Sold.class);
+
+    /** An election during a pause would leave the outcome of a proposal unknown. */
+    private static final RaftOptions STABLE_LEADER =
+            RaftOptions.defaults()
+                    .with()
+                    .electionTimeout(Duration.ofSeconds(5))
+                    .heartbeatInterval(Duration.ofMillis(100))
+                    .build();
 
     private static final class Seats extends JsonStateMachine<State, Sell, Sold, Sold> {
         private final UnaryOperator<String> spelling;
@@ -139,6 +149,7 @@ class JsonReplayTest {
                 .peers(peers)
                 .storage(FileStorage.in(root.resolve(node)).withSegmentBytes(1 << 20))
                 .transport(NettyTransport.plaintext())
+                .options(STABLE_LEADER)
                 .start();
     }
 }

@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.EventBatch;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PublishedEvent;
+import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.spi.Command;
@@ -30,6 +31,14 @@ class CodecCallsTest {
     record Items(List<String> names) {}
 
     record Result(Queue<String> names) {}
+
+    /** An election during a pause would leave the outcome of a proposal unknown. */
+    private static final RaftOptions STABLE_LEADER =
+            RaftOptions.defaults()
+                    .with()
+                    .electionTimeout(Duration.ofSeconds(5))
+                    .heartbeatInterval(Duration.ofMillis(100))
+                    .build();
 
     private final Map<String, Integer> calls = new ConcurrentHashMap<>();
     private final Codecs<Items, String, Result> json =
@@ -76,7 +85,7 @@ class CodecCallsTest {
     @Tag("slow")
     void commandIsDecodedOnceForValidationAndOncePerReplica(boolean inSession) {
         // A simulated cluster encodes every result, to compare them.
-        try (RaftCluster cluster = RaftCluster.real(3)) {
+        try (RaftCluster cluster = RaftCluster.real(3).options(STABLE_LEADER)) {
             var group = cluster.open("items", () -> new Register());
             Items items = new Items(List.of("a"));
             for (String node : cluster.nodes()) {
@@ -96,7 +105,7 @@ class CodecCallsTest {
 
     @Test
     void replicasThatEncodeNoResultPublishTheEvents() {
-        try (RaftCluster cluster = RaftCluster.real(3)) {
+        try (RaftCluster cluster = RaftCluster.real(3).options(STABLE_LEADER)) {
             var group = cluster.open("items", () -> new Register());
             for (String node : cluster.nodes()) {
                 CompletableFuture<EventBatch> first = new CompletableFuture<>();
@@ -143,7 +152,7 @@ class CodecCallsTest {
 
     @Test
     void resultThatCannotBeEncodedFailsOnlyItsCall() {
-        try (RaftCluster cluster = RaftCluster.real(3)) {
+        try (RaftCluster cluster = RaftCluster.real(3).options(STABLE_LEADER)) {
             var group = cluster.open("items", () -> new Register());
             for (String node : cluster.nodes()) {
                 var client = group.on(node).typed(codecs);

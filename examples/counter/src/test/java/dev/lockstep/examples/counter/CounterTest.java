@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import dev.lockstep.raft.testkit.cluster.RaftClusterTest;
 import dev.lockstep.raft.testkit.cluster.ReplicatedGroup;
@@ -16,19 +17,19 @@ class CounterTest {
     @RaftClusterTest(nodes = 3)
     void countSurvivesLeaderFailure(RaftCluster cluster) {
         ReplicatedGroup<Counter> counter = cluster.open("counter", Counter::new);
-        counter.onLeader().propose(Payload.of(5)).join();
+        add(counter.onLeader(), 5);
         cluster.kill(counter.leader());
-        assertThat(counter.onLeader().propose(Payload.of(2)).join().asLong()).isEqualTo(7);
+        assertThat(add(counter.onLeader(), 2)).isEqualTo(7);
         counter.assertSameState(machine -> machine.query(Payload.EMPTY));
     }
 
     @RaftClusterTest(nodes = 3)
     void countSurvivesFullRestart(RaftCluster cluster) {
         ReplicatedGroup<Counter> counter = cluster.open("counter", Counter::new);
-        counter.on("n1").propose(Payload.of(5)).join();
+        add(counter.on("n1"), 5);
         cluster.nodes().forEach(cluster::kill);
         cluster.nodes().forEach(cluster::start);
-        assertThat(counter.on("n2").propose(Payload.of(2)).join().asLong()).isEqualTo(7);
+        assertThat(add(counter.on("n2"), 2)).isEqualTo(7);
     }
 
     @RaftClusterTest(nodes = 3, simulated = true)
@@ -61,5 +62,12 @@ class CounterTest {
     void exampleStaysWithinItsLineLimit() throws IOException {
         Path source = Path.of("src/main/java/dev/lockstep/examples/counter/Counter.java");
         assertThat(Files.readAllLines(source)).hasSizeLessThanOrEqualTo(65);
+    }
+
+    /** Uses a session, because an election leaves the outcome of a plain proposal unknown. */
+    private static long add(RaftGroup replica, long amount) {
+        try (RaftSession session = replica.openSession().join()) {
+            return session.propose(Payload.of(amount)).join().asLong();
+        }
     }
 }

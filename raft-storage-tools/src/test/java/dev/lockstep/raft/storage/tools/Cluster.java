@@ -42,10 +42,21 @@ final class Cluster implements AutoCloseable {
     private final MemoryNetwork network = new MemoryNetwork();
     private final Map<String, RaftHost> hosts = new TreeMap<>();
     private final Map<String, RaftGroup> groups = new TreeMap<>();
+    private RaftOptions options = OPTIONS;
 
     Cluster(String name, String... groupNames) {
         this.name = name;
         this.groupNames = List.of(groupNames);
+    }
+
+    /** Keeps a pause from causing an election, which fails {@link #add}. Failover becomes slow. */
+    Cluster withStableLeaders() {
+        options =
+                OPTIONS.with()
+                        .electionTimeout(Duration.ofSeconds(5))
+                        .heartbeatInterval(Duration.ofMillis(100))
+                        .build();
+        return this;
     }
 
     /** Adds what is proposed, and answers with the command's position, as a fencing token. */
@@ -100,7 +111,7 @@ final class Cluster implements AutoCloseable {
                         .peers("n1=h:1", "n2=h:2", "n3=h:3")
                         .storage(FileStorage.in(directory).withSegmentBytes(64 << 10))
                         .transport(network.transport())
-                        .options(OPTIONS)
+                        .options(options)
                         .start();
         hosts.put(node, host);
         for (String group : groupNames) {

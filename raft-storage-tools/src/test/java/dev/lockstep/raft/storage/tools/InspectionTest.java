@@ -38,7 +38,7 @@ class InspectionTest {
     }
 
     private void fill() throws Exception {
-        try (Cluster cluster = new Cluster("old", "sum", "other")) {
+        try (Cluster cluster = new Cluster("old", "sum", "other").withStableLeaders()) {
             cluster.start("n1", at("n1")).start("n2", at("n2")).start("n3", at("n3"));
             for (int i = 1; i <= 10; i++) {
                 cluster.add("n1", i);

@@ -48,7 +48,7 @@ class RecoverGroupTest {
     }
 
     private void createHealthyAndDivergedGroup() throws Exception {
-        try (Cluster cluster = new Cluster("c")) {
+        try (Cluster cluster = new Cluster("c").withStableLeaders()) {
             cluster.start("n1", at("n1")).start("n2", at("n2")).start("n3", at("n3"));
             for (String group : List.of("healthy", "diverged")) {
                 cluster.open(group, "n1", "n2", "n3");

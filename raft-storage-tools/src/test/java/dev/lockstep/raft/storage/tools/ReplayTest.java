@@ -309,9 +309,11 @@ class ReplayTest {
             RaftGroup group = n1.open("g", voters, new Sum());
             n2.open("g", voters, new Sum());
             n3.openWitness("g", voters);
-            add(group, 1);
+            RaftSession session = group.openSession().get(); // retries after an election
+            session.propose(Payload.of(1)).get();
             assertThatThrownBy(() -> replay("n1")).hasMessageContaining("Stop the host first");
-            add(group, 2);
+            session.propose(Payload.of(2)).get();
+            group.read(Payload.of(0)).get(); // n2 and the witness can commit without n1
         }
         assertThatThrownBy(() -> replay("n3")).hasMessageContaining("holds a witness");
         assertThatThrownBy(() -> replay("n4")).hasMessageContaining("does not exist");
