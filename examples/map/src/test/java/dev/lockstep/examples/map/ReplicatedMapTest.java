@@ -38,7 +38,8 @@ class ReplicatedMapTest {
         cluster.waitUntil("n4 is a member", () -> second.members().contains("n4"));
 
         fourth.drop("n3");
-        assertThat(fourth.members()).doesNotContain("n3");
+        // The others can commit the change before it reaches the log of n4.
+        cluster.waitUntil("n3 is no member", () -> !fourth.members().contains("n3"));
         assertThat(second.get("sea")).isEmpty();
     }
 

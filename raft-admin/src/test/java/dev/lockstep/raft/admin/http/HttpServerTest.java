@@ -11,6 +11,7 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -267,7 +268,13 @@ class HttpServerTest {
     @Test
     void incompleteRequestIsDisconnected() throws IOException {
         start(SHORT, LONG, LONG);
-        assertThat(read(send("GET /li"))).isEmpty();
+        Socket socket = send("GET /li");
+        try {
+            assertThat(socket.getInputStream().read()).isEqualTo(-1);
+        } catch (SocketException e) {
+            // The timeout expired before the server read the bytes, so its close sent a reset.
+            assertThat(e).hasMessageContaining("reset");
+        }
     }
 
     @Test

@@ -51,7 +51,8 @@ class ClientsTest {
 
     @Test
     void jedisWorks() {
-        try (Jedis jedis = new Jedis("127.0.0.1", server.port())) {
+        int timeoutMillis = 30_000; // the default of 2 s includes the server's class loading
+        try (Jedis jedis = new Jedis("127.0.0.1", server.port(), timeoutMillis)) {
             assertThat(jedis.ping()).isEqualTo("PONG");
             assertThat(jedis.set("k", "v", SetParams.setParams().nx().ex(100))).isEqualTo("OK");
             assertThat(jedis.set("k", "w", SetParams.setParams().nx())).isNull();

@@ -39,8 +39,21 @@ class GracefulStopTest {
     private CompletableFuture<Void> beginStop() throws IOException {
         try (RespClient idle = server.connect()) {
             idle.call("PING");
-            CompletableFuture<Void> stopped = CompletableFuture.runAsync(server::close);
+            CompletableFuture<Thread> closer = new CompletableFuture<>();
+            CompletableFuture<Void> stopped =
+                    CompletableFuture.runAsync(
+                            () -> {
+                                closer.complete(Thread.currentThread());
+                                server.close();
+                            });
             assertThatThrownBy(idle::receive).isInstanceOf(EOFException.class);
+            // The server notifies its connections one by one, and then waits for them to end.
+            Thread thread = closer.join();
+            await().pollInterval(Duration.ofMillis(1))
+                    .until(
+                            () ->
+                                    stopped.isDone()
+                                            || thread.getState() == Thread.State.TIMED_WAITING);
             return stopped;
         }
     }
