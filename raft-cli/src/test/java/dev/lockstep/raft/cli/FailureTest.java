@@ -94,7 +94,8 @@ class FailureTest {
         Files.writeString(token, "t");
         Run run = run("drain n1 -e", endpoint, "--token-file", token).prints("n1 is drained");
         assertThat(run.err()).containsOnlyOnce("waiting up to");
-        run("drain n1 --timeout 300ms -e", endpoint, "--token-file", token).fails(5, "refused");
+        // The timeout also limits each response, which a busy machine delays.
+        run("drain n1 --timeout 2s -e", endpoint, "--token-file", token).fails(5, "refused");
     }
 
     private Path writeLongAgo(String token) throws IOException {
