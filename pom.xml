@@ -135,6 +135,8 @@
         <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</argLine>
         <!-- Test output goes to target/*-reports; the console shows failures and totals. -->
         <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+        <!-- The profile "later-jdk" turns it off. -->
+        <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
         <!-- The checks profile turns it on. -->
         <spotless.check.skip>true</spotless.check.skip>
         <!-- A commit whose unchanged files Spotless skips. -->
@@ -375,7 +377,6 @@
                               exports: asks for JSpecify to be required transitively, which would force it on users.
                             -->
                             <arg>-Xlint:all,-processing,-classfile,-path,-exports</arg>
-                            <arg>-Werror</arg>
                         </compilerArgs>
                     </configuration>
                     <executions>
@@ -774,6 +775,17 @@
                 </plugins>
             </build>
         </profile>
+        <profile>
+            <!-- Each JDK adds lints, which must not fail a user's build. The build on 17 checks for warnings. -->
+            <id>later-jdk</id>
+            <activation>
+                <jdk>[18,)</jdk>
+            </activation>
+            <properties>
+                <maven.compiler.failOnWarning>false</maven.compiler.failOnWarning>
+            </properties>
+        </profile>
+
         <profile>
             <!-- The last google-java-format that runs on 17 does not run here; the build on 17 checks the format. -->
             <id>no-formatter</id>
