@@ -21,6 +21,8 @@
           0.3 and later.
         - Shards: a move continues after an upgrade and after a rollback, and every key stays on its shard.
         - Deploys: old and new hosts accept a harmless change of an application's types, and stop a faulty one.
+        - Promotions: a learner of either version gets its vote from a leader of the other only when it is due.
+        - ShedLock: old and new lock providers honor each other's entries.
         - Clients: old and new clients and lockstep commands work with old and new hosts.
 
       The comment on each test class says what it checks for its release. Starting JVMs takes most of the gate's time,
@@ -36,8 +38,9 @@
         <lockstep.third-release>bdf820fb35c6898de11dfbafb7d292e2e34d5271</lockstep.third-release>
         <lockstep.fourth-release>ad471f866dbf026047f01997c595489bdcecf2c2</lockstep.fourth-release>
         <lockstep.fifth-release>0aaed622460c534b0da6d1f39c14395ddf24a4b2</lockstep.fifth-release>
+        <lockstep.sixth-release>268aebce4e7213c096eeb7f768c297079300e2c0</lockstep.sixth-release>
         <!-- The latest release. The harness also upgrades from it. -->
-        <lockstep.released>268aebce4e7213c096eeb7f768c297079300e2c0</lockstep.released>
+        <lockstep.released>b20fe5e4854fd63e637d3d0a552318c132fc916a</lockstep.released>
         <!-- Whole clusters of processes, which have deadlines to keep. -->
         <lockstep.forks>2</lockstep.forks>
         <skipITs>${skipTests}</skipITs>
@@ -107,7 +110,7 @@
             <scope>test</scope>
         </dependency>
         <dependency>
-            <!-- Only its API is compared, so the servers under test need not load Spring. -->
+            <!-- Neither the comparison of its API nor its ShedLock provider needs Spring. -->
             <groupId>dev.lockstep</groupId>
             <artifactId>raft-spring-boot-starter</artifactId>
             <scope>test</scope>
@@ -117,6 +120,12 @@
                     <artifactId>*</artifactId>
                 </exclusion>
             </exclusions>
+        </dependency>
+        <dependency>
+            <groupId>net.javacrumbs.shedlock</groupId>
+            <artifactId>shedlock-core</artifactId>
+            <version>${shedlock.version}</version>
+            <scope>test</scope>
         </dependency>
         <dependency>
             <groupId>com.github.siom79.japicmp</groupId>
@@ -145,6 +154,7 @@
                         <lockstep.third-release>${lockstep.third-release}</lockstep.third-release>
                         <lockstep.fourth-release>${lockstep.fourth-release}</lockstep.fourth-release>
                         <lockstep.fifth-release>${lockstep.fifth-release}</lockstep.fifth-release>
+                        <lockstep.sixth-release>${lockstep.sixth-release}</lockstep.sixth-release>
                         <lockstep.released>${lockstep.released}</lockstep.released>
                         <maven.home>${maven.home}</maven.home>
                         <maven.repo.local>${settings.localRepository}</maven.repo.local>

@@ -17,7 +17,8 @@ enum Release {
     THIRD("lockstep.third-release"),
     FOURTH("lockstep.fourth-release"),
     FIFTH("lockstep.fifth-release"),
-    SIXTH("lockstep.released");
+    SIXTH("lockstep.sixth-release"),
+    SEVENTH("lockstep.released");
 
     private final String property;
 
@@ -29,16 +30,17 @@ enum Release {
         return values()[values().length - 1];
     }
 
-    /** Returns this release and the later ones, or for a sample only this one and the latest. */
+    /** Returns this release and the later ones, or for a sample only this one and the last two. */
     List<Release> andLater() {
-        return List.copyOf(
-                Boolean.getBoolean("lockstep.sample")
-                        ? EnumSet.of(this, latest())
-                        : EnumSet.range(this, latest()));
+        boolean isSample = Boolean.getBoolean("lockstep.sample");
+        Release previous = values()[values().length - 2];
+        return EnumSet.range(this, latest()).stream()
+                .filter(each -> !isSample || each == this || each.compareTo(previous) >= 0)
+                .toList();
     }
 
     /**
-     * Returns the release's jars, and this version's Jackson, which the KV server does not bring.
+     * Returns the release's jars, and this version's Jackson and ShedLock, which the KV server does not bring.
      * From release 0.5 on they include the bank example, which brings that release's RocksDB.
      */
     Version version() throws IOException, InterruptedException {
@@ -55,7 +57,7 @@ enum Release {
                     .forEach(jars::add);
         }
         Version.current().jars().stream()
-                .filter(jar -> jar.getFileName().toString().startsWith("jackson-"))
+                .filter(jar -> jar.getFileName().toString().matches("(jackson|shedlock)-.*"))
                 .forEach(jars::add);
         return new Version(List.copyOf(jars));
     }
