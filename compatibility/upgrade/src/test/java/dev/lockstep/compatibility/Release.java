@@ -40,8 +40,9 @@ enum Release {
     }
 
     /**
-     * Returns the release's jars, and this version's Jackson and ShedLock, which the KV server does not bring.
-     * From release 0.5 on they include the bank example, which brings that release's RocksDB.
+     * Returns the release's jars, and this version's Jackson and ShedLock, which the KV server does
+     * not bring. From release 0.5 on they include the bank example, which brings that release's
+     * RocksDB.
      */
     Version version() throws IOException, InterruptedException {
         Path directory = build();
