@@ -146,11 +146,12 @@ class NettyTransportTest extends LeakChecked {
         TestHost n1 = net.start("n1");
         TestHost n2 = net.start("n2");
         n1.awaitEvent("connected n2");
-        n1.inLoop(() -> n1.transport.send(NodeId.of("n2"), Samples.append("n1", 1, Payload.of(1))));
-        net.start("n3").awaitEvent("connected n2"); // a sign that n2 has gone on meanwhile
-        assertThat(n2.received).isEmpty();
+        // One task, because a pong in between would flush too. A slow handshake causes one.
         n1.inLoop(
                 () -> {
+                    n1.transport.send(NodeId.of("n2"), Samples.append("n1", 1, Payload.of(1)));
+                    net.start("n3").awaitEvent("connected n2"); // n2 has gone on meanwhile
+                    assertThat(n2.received).isEmpty();
                     n1.transport.flush();
                     return null;
                 });
