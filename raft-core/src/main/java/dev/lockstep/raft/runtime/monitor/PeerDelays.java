@@ -26,6 +26,12 @@ import org.slf4j.Logger;
  * skipped if a later one has arrived. A stretch ends after a few prompt responses or a disconnect,
  * or expires.
  *
+ * <p>Late responses come in bursts, so they lower the estimate by time and not by number. A prompt
+ * one halves it. After a pause or a stalled link, the late responses all arrive before the prompt
+ * ones. On a starved host, an idle loop responds promptly while other loops still hold earlier
+ * probes, so prompt responses do not count while they overtake late ones. {@code
+ * StretchedTimeoutsTest} has the situations that any change of this rule must pass.
+ *
  * <p>The factor applies to election timers, check quorum and bootstrap retries, but never to
  * leases.
  */
@@ -52,17 +58,40 @@ public final class PeerDelays {
         long nextWarningNanos;
         long delayNanos;
         long sampledNanos;
-        long lastLateNanos;
+
         int slowdown = 1;
 
-        /** When the slowdown ends, unless another response renews it. */
-        long expiresNanos;
+        /** When the peer counts as silent and its slowdown ends, unless it responds again. */
+        long expiresNanos = Long.MAX_VALUE;
+
+        boolean isPrompt;
+
+        /** When the latest run of prompt responses began. */
+        long promptSinceNanos;
+
+        /** When a late response last showed that such a run had only overtaken it. */
+        long overtakenNanos;
 
         Peer(long nowNanos) {
             sinceNanos = nowNanos;
-            lastLateNanos = nowNanos;
+            promptSinceNanos = nowNanos;
+            overtakenNanos = nowNanos;
             nextProbeNanos = nowNanos;
             nextWarningNanos = nowNanos;
+        }
+
+        /** Records a response, and returns whether it is prompt and can be trusted. */
+        boolean showsRecovery(long sentNanos, long nowNanos, long timeoutNanos) {
+            long intervalNanos = timeoutNanos / PROBES_PER_TIMEOUT;
+            boolean wasPrompt = isPrompt;
+            isPrompt = nowNanos - sentNanos < intervalNanos;
+            if (isPrompt && !wasPrompt) {
+                promptSinceNanos = nowNanos;
+            } else if (sentNanos < promptSinceNanos
+                    && nowNanos - promptSinceNanos >= intervalNanos) {
+                overtakenNanos = nowNanos;
+            }
+            return isPrompt && nowNanos - overtakenNanos > Math.min(delayNanos, timeoutNanos);
         }
     }
 
@@ -103,23 +132,21 @@ public final class PeerDelays {
             return;
         }
         long sample = nowNanos - sentNanos;
-        if (sample >= timeoutNanos / PROBES_PER_TIMEOUT) {
-            peer.lastLateNanos = nowNanos;
-        }
-        // Late responses come in bursts, and an idle loop responds promptly between them. Until
-        // they have stopped, the estimate therefore falls by time and not by number.
-        boolean hasRecovered =
-                nowNanos - peer.lastLateNanos > Math.min(peer.delayNanos, timeoutNanos);
+        boolean hasRecovered = peer.showsRecovery(sentNanos, nowNanos, timeoutNanos);
         peer.delayNanos =
                 Math.max(sample, hasRecovered ? peer.delayNanos / 2 : decayed(peer, nowNanos));
         peer.sampledNanos = nowNanos;
-        if (peer.delayNanos < timeoutNanos / 2) {
-            peer.slowdown = 1;
+        peer.slowdown =
+                peer.delayNanos < timeoutNanos / 2
+                        ? 1
+                        : (int)
+                                Math.min(
+                                        MAX_SLOWDOWN,
+                                        ROUND_TRIPS * peer.delayNanos / timeoutNanos + 1);
+        peer.expiresNanos = nowNanos + EXPIRY_TIMEOUTS * peer.slowdown * timeoutNanos;
+        if (peer.slowdown == 1) {
             return;
         }
-        peer.slowdown =
-                (int) Math.min(MAX_SLOWDOWN, ROUND_TRIPS * peer.delayNanos / timeoutNanos + 1);
-        peer.expiresNanos = nowNanos + EXPIRY_TIMEOUTS * peer.slowdown * timeoutNanos;
         expiresNanos = Math.max(expiresNanos, peer.expiresNanos);
         if (sample >= timeoutNanos && nowNanos >= peer.nextWarningNanos) {
             peer.nextWarningNanos = nowNanos + WARNING_INTERVAL_NANOS;
@@ -147,7 +174,7 @@ public final class PeerDelays {
 
     /**
      * Returns the slowdown of the peers that a replica waits for: its leader, all initial voters
-     * during bootstrap, or else the fastest connected quorum.
+     * during bootstrap, or else the fastest quorum that responds.
      */
     public int slowdown(RaftCore core, @Nullable Configuration configuration, long nowNanos) {
         if (nowNanos >= expiresNanos) {
@@ -169,7 +196,7 @@ public final class PeerDelays {
                 -Quorum.reached(
                         configuration.membership(),
                         voter ->
-                                voter.equals(core.self()) || isConnected(voter.node())
+                                voter.equals(core.self()) || isResponding(voter.node(), nowNanos)
                                         ? -slowdown(voter.node(), nowNanos)
                                         : -Long.MAX_VALUE);
         return quorum == Long.MAX_VALUE ? 1 : (int) quorum;
@@ -178,6 +205,12 @@ public final class PeerDelays {
     private synchronized int slowdown(NodeId node, long nowNanos) {
         Peer peer = peers.get(node);
         return peer == null || nowNanos >= peer.expiresNanos ? 1 : peer.slowdown;
+    }
+
+    /** A silent peer has no slowdown, but must not count as the fast member of a quorum. */
+    private synchronized boolean isResponding(NodeId node, long nowNanos) {
+        Peer peer = peers.get(node);
+        return isConnected(node) && (peer == null || nowNanos < peer.expiresNanos);
     }
 
     private boolean isConnected(NodeId node) {

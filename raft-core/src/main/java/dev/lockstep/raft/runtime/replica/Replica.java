@@ -380,7 +380,7 @@ public final class Replica implements GroupTurn.Owner {
         if (driver.isTickDue()) {
             housekeeping.publish(now);
         }
-        arm(Math.min(proposals.endDrain(reads.hasReads(), now), reads.endDrain(now)));
+        arm(Math.min(proposals.endDrain(reads.hasReads(), now), reads.endDrain(now)), now);
         armDeferral(now);
         writes.updateAwaitsDisk(messages.isThrottling() || memory.awaitsDisk());
     }
@@ -426,9 +426,13 @@ public final class Replica implements GroupTurn.Owner {
         context.view().update(core, proposals.unfinishedProposals());
     }
 
-    private void arm(long requestDeadlineNanos) {
+    private void arm(long requestDeadlineNanos, long now) {
         long wakeNanos = driver.wakeNanos();
         long deadline = Math.min(wakeNanos, Math.min(requestDeadlineNanos, duties.deadlineNanos()));
+        if (core.slowdown() > 1 && core.leader() == null && !driver.isStopped()) {
+            // Without heartbeats, no turn would notice that the stretch has ended.
+            deadline = Math.min(deadline, now + driver.options().electionTimeout().toNanos());
+        }
         timer.setFor(deadline, leads() && deadline == wakeNanos);
     }
 

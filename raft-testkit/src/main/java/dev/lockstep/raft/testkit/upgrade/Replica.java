@@ -140,7 +140,8 @@ final class Replica implements AutoCloseable {
         call(
                 "restore()",
                 () -> {
-                    machine.restore(
+                    UntrustedInput.restore(
+                            machine,
                             new DataInputStream(new ByteArrayInputStream(snapshot.toByteArray())));
                     if (machine instanceof DurableStateMachine durable) {
                         durable.checkData();
