@@ -1,43 +1,51 @@
 package dev.lockstep.raft.spring;
 
+import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedMap;
-import dev.lockstep.raft.coordination.map.Compare;
-import dev.lockstep.raft.coordination.map.KeyValue;
-import dev.lockstep.raft.coordination.map.Listing;
-import dev.lockstep.raft.coordination.map.Transaction;
-import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.RaftException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
-import java.util.Comparator;
-import java.util.List;
-import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.ObjLongConsumer;
+import java.util.function.Predicate;
 import net.javacrumbs.shedlock.core.ClockProvider;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the entries of ended ShedLock locks from a full quota, such as those that earlier
- * releases wrote without a TTL. Thread-safe.
+ * Decides when to delete the entries of {@link EndedLocks}. Thread-safe.
  *
- * <p>This instance's clock may be ahead, so that held locks look ended. A sweep therefore takes at
- * most the older half of the ended entries, and none if they are too few to have filled the quota.
+ * <p>Routine sweeps keep the quota free for other writers. Some attempts to lock sweep the start of
+ * the map, which is all that a short-lived instance can do. While the map is large, a timer also
+ * sweeps the whole of it. A small map costs no write and no thread.
+ *
+ * <p>A routine sweep needs two clocks to agree that a lock has ended: this instance's, and the log
+ * time. A full quota is swept by this instance's clock alone, because the log time may lag.
  */
 final class EndedLockSweeper {
-    /** The most conditions in a transaction. */
-    private static final int BATCH_KEYS = 128;
+    private static final Logger LOG = LoggerFactory.getLogger(EndedLockSweeper.class);
 
-    /** About one page of entries. It bounds the memory of a sweep and the wait for its writes. */
-    private static final int MAX_KEYS = 32 * BATCH_KEYS;
+    /** Ten times the clock offset of which a host warns. */
+    private static final Duration CLOCK_MARGIN = Duration.ofSeconds(10);
 
     /** A pause after each sweep that frees nothing keeps those under a tenth of the time. */
     private static final int PAUSE_FACTOR = 10;
 
-    private static final Comparator<Ended> OLDEST_FIRST = Comparator.comparing(Ended::time);
+    /** Every instance has a timer, so its scans get only a hundredth of the time. */
+    private static final int TIMER_PAUSE_FACTOR = 100;
 
+    private final Coordination coordination;
     private final DistributedMap locks;
+    private final ObjLongConsumer<Runnable> timer;
+    private final AtomicLong attempts = new AtomicLong();
     private final AtomicLong sweeps = new AtomicLong();
+    private final Set<String> prefixesWithTimer = ConcurrentHashMap.newKeySet();
 
     /** Guards the pause. A monitor would pin a virtual thread for the whole sweep. */
     private final ReentrantLock sweeping = new ReentrantLock();
@@ -45,19 +53,110 @@ final class EndedLockSweeper {
     private Instant pausedFrom = Instant.MIN;
     private Instant pausedUntil = Instant.MIN;
 
-    private record Ended(String name, long revision, Instant time) {}
-
-    EndedLockSweeper(DistributedMap locks) {
+    /**
+     * Creates a sweeper.
+     *
+     * @param timer runs a task, which may block, after a delay in nanoseconds
+     */
+    EndedLockSweeper(
+            Coordination coordination, DistributedMap locks, ObjLongConsumer<Runnable> timer) {
+        this.coordination = coordination;
         this.locks = locks;
+        this.timer = timer;
     }
 
-    /** Returns the number of sweeps that have found something to delete. */
+    static void runOnNewThread(Runnable task, long delayNanos) {
+        Thread thread = new Thread(null, task, "lockstep-shedlock-sweep", 0, false);
+        thread.setDaemon(true);
+        CompletableFuture.delayedExecutor(delayNanos, TimeUnit.NANOSECONDS, Runnable::run)
+                .execute(thread::start);
+    }
+
+    /**
+     * Deletes at most one batch, before the first attempt to lock and once per batch of attempts.
+     */
+    void beforeAttempt(String name) {
+        if (attempts.getAndIncrement() % EndedLocks.BATCH_KEYS == 0
+                && prefixesWithTimer.stream().noneMatch(name::startsWith)) {
+            boolean unused = onPermittedPrefix(name, prefix -> sweepStart(name, prefix));
+        }
+    }
+
+    private boolean sweepStart(String name, String prefix) {
+        EndedLocks found = sweepRoutinely(prefix, 2 * EndedLocks.BATCH_KEYS);
+        if (found.scanned() >= EndedLocks.BATCH_KEYS) {
+            setTimer(name, prefix, 0);
+        }
+        return !found.isEmpty();
+    }
+
+    private void setTimer(String name, String prefix, long scanNanos) {
+        if (prefixesWithTimer.add(prefix)) {
+            long delayNanos = Math.max(CLOCK_MARGIN.toNanos(), TIMER_PAUSE_FACTOR * scanNanos);
+            timer.accept(() -> onTimer(name, prefix), delayNanos);
+        }
+    }
+
+    private void onTimer(String name, String prefix) {
+        prefixesWithTimer.remove(prefix);
+        try {
+            boolean unused = onPermittedPrefix(name, permitted -> sweepAll(name, permitted));
+        } catch (RaftException e) {
+            LOG.debug("Could not delete the entries of ended ShedLock locks", e);
+            if (!(e instanceof NotDone notDone && notDone.reason() == NotDone.Reason.CLOSED)) {
+                setTimer(name, prefix, 0);
+            }
+        }
+    }
+
+    private boolean sweepAll(String name, String prefix) {
+        long startNanos;
+        EndedLocks found;
+        do {
+            startNanos = System.nanoTime();
+            found = sweepRoutinely(prefix, Long.MAX_VALUE);
+        } while (found.oldest().size() >= EndedLocks.BATCH_KEYS);
+        if (found.scanned() >= EndedLocks.BATCH_KEYS) {
+            setTimer(name, prefix, System.nanoTime() - startNanos);
+        }
+        return !found.isEmpty();
+    }
+
+    private EndedLocks sweepRoutinely(String prefix, long limit) {
+        EndedLocks found =
+                EndedLocks.scan(locks, prefix, ClockProvider.now().minus(CLOCK_MARGIN), limit);
+        if (!found.isEmpty()) {
+            found = found.endedBy(logTime().minus(CLOCK_MARGIN));
+            found.deleteFrom(locks);
+        }
+        return found;
+    }
+
+    /**
+     * Asks a rate limiter, whose response alone tells a remote client the log time. A client that
+     * may not use it relies on its own clock, as it does to take the locks that it could delete.
+     */
+    private Instant logTime() {
+        try {
+            return Instant.ofEpochMilli(
+                    coordination
+                            .rateLimiter("shedlock", 1, 1, Duration.ofMillis(1))
+                            .attempt(1)
+                            .logTimeMillis());
+        } catch (NotDone e) {
+            throwUnlessRefused(e);
+            return ClockProvider.now();
+        }
+    }
+
+    /** Returns the number of sweeps of a full quota that have found something to delete. */
     long sweeps() {
         return sweeps.get();
     }
 
     /**
-     * Frees space for a lock, and returns whether another attempt may succeed.
+     * Frees space for a lock that the quota has refused, and returns whether another attempt may
+     * succeed.
      *
      * @param sweepsBefore {@link #sweeps} before the refused attempt, so that threads share a sweep
      */
@@ -72,7 +171,7 @@ final class EndedLockSweeper {
                 return false;
             }
             long startNanos = System.nanoTime();
-            if (sweepPermittedPrefix(name)) {
+            if (onPermittedPrefix(name, this::sweepFullQuota)) {
                 sweeps.incrementAndGet();
                 return true;
             }
@@ -87,69 +186,30 @@ final class EndedLockSweeper {
         }
     }
 
+    private boolean sweepFullQuota(String prefix) {
+        EndedLocks found = EndedLocks.scan(locks, prefix, ClockProvider.now(), Long.MAX_VALUE);
+        found.deleteFrom(locks);
+        return !found.isEmpty();
+    }
+
     /**
      * Sweeps the shortest permitted prefix. A client cannot ask for its rights, but they cover some
      * prefix of its lock's name.
      */
-    private boolean sweepPermittedPrefix(String name) {
+    private static boolean onPermittedPrefix(String name, Predicate<String> sweep) {
         for (int length = 0; length <= name.length(); length++) {
             try {
-                List<Ended> ended = oldestEnded(name.substring(0, length));
-                for (int from = 0; from < ended.size(); from += BATCH_KEYS) {
-                    deleteIfUnchanged(
-                            ended.subList(from, Math.min(ended.size(), from + BATCH_KEYS)));
-                }
-                return !ended.isEmpty();
+                return sweep.test(name.substring(0, length));
             } catch (NotDone e) {
-                if (e.reason() != NotDone.Reason.REFUSED) {
-                    throw e;
-                }
+                throwUnlessRefused(e);
             }
         }
         return false;
     }
 
-    private List<Ended> oldestEnded(String prefix) {
-        Instant now = ClockProvider.now();
-        PriorityQueue<Ended> oldest = new PriorityQueue<>(OLDEST_FIRST.reversed());
-        long count = 0;
-        String after = "";
-        Listing page;
-        do {
-            page = locks.page(prefix, after, MAX_KEYS);
-            for (KeyValue entry : page.entries()) {
-                after = entry.key();
-                Instant end = endOf(entry);
-                if (!end.isAfter(now)) {
-                    count++;
-                    oldest.add(new Ended(entry.key(), entry.modRevision(), end));
-                    if (oldest.size() > MAX_KEYS) {
-                        oldest.remove();
-                    }
-                }
-            }
-        } while (page.more());
-        return count < BATCH_KEYS
-                ? List.of()
-                : oldest.stream().sorted(OLDEST_FIRST).limit(count / 2).toList();
-    }
-
-    private static Instant endOf(KeyValue entry) {
-        try {
-            return Instant.parse(entry.text());
-        } catch (DateTimeParseException notALock) {
-            return Instant.MAX;
+    private static void throwUnlessRefused(NotDone e) {
+        if (e.reason() != NotDone.Reason.REFUSED) {
+            throw e;
         }
-    }
-
-    /** Deletes a batch, or leaves it for the next sweep if one of its entries has changed. */
-    private void deleteIfUnchanged(List<Ended> batch) {
-        locks.commit(
-                new Transaction(
-                        batch.stream()
-                                .map(each -> Compare.revision(each.name(), each.revision()))
-                                .toList(),
-                        batch.stream().map(each -> Write.delete(each.name())).toList(),
-                        List.of()));
     }
 }

@@ -7,9 +7,9 @@ import dev.lockstep.raft.coordination.map.KeyValue;
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.model.NotDone;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import net.javacrumbs.shedlock.core.AbstractSimpleLock;
 import net.javacrumbs.shedlock.core.ClockProvider;
@@ -25,8 +25,8 @@ import net.javacrumbs.shedlock.support.LockException;
  * outlast {@code lockAtMostFor} after a leader change. Times come from the applications' clocks,
  * which ShedLock assumes to be synchronized.
  *
- * <p>Each entry has a TTL that outlasts its lock, and only serves to free the space. If the quota
- * refuses a lock, the provider deletes the oldest ended entries and tries again.
+ * <p>Entries have no TTL either, because log time can jump when the whole cluster restarts. The
+ * provider deletes the oldest ended entries once there are many.
  *
  * <p>A call that fails, as during an outage, throws {@link LockException} with the original cause.
  */
@@ -34,19 +34,17 @@ public final class LockstepLockProvider implements ExtensibleLockProvider {
     /** The revision of a key that does not exist. */
     private static final long ABSENT = 0;
 
-    /** Ten times the clock offset of which a host warns. */
-    private static final Duration CLOCK_MARGIN = Duration.ofSeconds(10);
-
-    /** The limit of {@link Write.Put#withTtl}. */
-    private static final Duration MAX_TTL = Duration.ofDays(3650);
-
     private final DistributedMap locks;
     private final EndedLockSweeper sweeper;
 
     /** Creates a provider. The caller continues to own {@code coordination}. */
     public LockstepLockProvider(Coordination coordination) {
+        this(coordination, EndedLockSweeper::runOnNewThread);
+    }
+
+    LockstepLockProvider(Coordination coordination, ObjLongConsumer<Runnable> timer) {
         locks = coordination.map("shedlock");
-        sweeper = new EndedLockSweeper(locks);
+        sweeper = new EndedLockSweeper(coordination, locks, timer);
     }
 
     @Override
@@ -55,6 +53,7 @@ public final class LockstepLockProvider implements ExtensibleLockProvider {
     }
 
     private Optional<SimpleLock> acquireFreeingSpace(LockConfiguration config) {
+        sweeper.beforeAttempt(config.getName());
         while (true) {
             long sweeps = sweeper.sweeps();
             try {
@@ -92,28 +91,7 @@ public final class LockstepLockProvider implements ExtensibleLockProvider {
 
     private Transaction.Result putIf(long revision, String name, Instant until) {
         Transaction unchanged = Transaction.when(Compare.revision(name, revision));
-        Write.Put put = Write.put(name, until.toString());
-        Duration ttl = ttlFor(until);
-        if (ttl.compareTo(MAX_TTL) <= 0) {
-            try {
-                return locks.commit(unchanged.then(put.withTtl(ttl)));
-            } catch (NotDone e) {
-                // A lock works without a TTL, which a group refuses until it has heard from all
-                // members, and for which an existing entry may find no space.
-                boolean refused =
-                        e.reason() == NotDone.Reason.REFUSED || e.reason() == NotDone.Reason.BEHIND;
-                if (!refused || (revision == ABSENT && isOverQuota(e))) {
-                    throw e;
-                }
-            }
-        }
-        return locks.commit(unchanged.then(put));
-    }
-
-    /** Doubles the time, because log time drifts, and can jump when the whole cluster restarts. */
-    private static Duration ttlFor(Instant until) {
-        Duration left = Duration.between(ClockProvider.now(), until);
-        return left.isNegative() ? CLOCK_MARGIN : left.multipliedBy(2).plus(CLOCK_MARGIN);
+        return locks.commit(unchanged.then(Write.put(name, until.toString())));
     }
 
     /**

@@ -24,9 +24,11 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -46,6 +48,8 @@ import org.junit.jupiter.api.io.TempDir;
 class EndedLocksTest {
     private static final Instant NOW = Instant.EPOCH.plus(Duration.ofDays(1));
     private static final Duration HOUR = Duration.ofHours(1);
+
+    private final Queue<Runnable> timers = new ArrayDeque<>();
 
     @TempDir Path directory;
     private ObservedCluster cluster;
@@ -70,24 +74,109 @@ class EndedLocksTest {
     }
 
     @Test
-    void entriesExpireAfterTheirInstanceHasExited() {
-        Duration brief = Duration.ofMillis(1);
-        try (Coordination instance = Coordination.connect(member.group())) {
-            assertThat(lock(instance, "extended", brief, brief).orElseThrow().extend(HOUR, brief))
-                    .isPresent();
-            lock(instance, "at least", HOUR, HOUR).orElseThrow().unlock();
-            assertThat(lock(instance, "century", Duration.ofDays(36_500), brief)).isPresent();
-            assertThat(lock(instance, "shortened", HOUR, brief).orElseThrow().extend(brief, brief))
-                    .isPresent();
-            lock(instance, "released", HOUR, brief).orElseThrow().unlock();
-            assertThat(lock(instance, "abandoned", brief, brief)).isPresent();
-            assertThat(instance.hasStandingWork()).isFalse();
+    void entryIsAsSmallAsAKeyWithoutATtl() {
+        map.put("job", NOW.plus(HOUR).toString());
+        long plainBytes = member.quotas().get("data").usedBytes();
+        map.put("job", Instant.EPOCH.toString(), HOUR); // as release 0.7 left it
+
+        lock(member, "job").orElseThrow().unlock();
+
+        assertThat(member.quotas().get("data").usedBytes()).isEqualTo(plainBytes);
+    }
+
+    @Test
+    void heldLockSurvivesARestartThatAdvancesTheLogTime() throws IOException {
+        assertThat(lock(member, "job")).isPresent();
+        map.put("marker", "", HOUR.multipliedBy(3));
+        member.close();
+        host.close();
+
+        host = cluster.start("n1", List.of("n1"), builder -> builder.clock(new DayAhead()));
+        member = Coordination.open(host);
+
+        await().until(() -> member.map("shedlock").get("marker").isEmpty());
+        assertThat(lock(member, "job")).isEmpty();
+    }
+
+    private static final class DayAhead implements dev.lockstep.raft.spi.Clock {
+        @Override
+        public long nanoTime() {
+            return SYSTEM.nanoTime();
         }
-        await().atMost(Duration.ofMinutes(1))
-                .untilAsserted(
-                        () ->
-                                assertThat(map.list("").texts())
-                                        .containsOnlyKeys("extended", "at least", "century"));
+
+        @Override
+        public long wallMillis() {
+            return SYSTEM.wallMillis() + Duration.ofDays(1).toMillis();
+        }
+    }
+
+    @Test
+    void timerDeletesTheEntriesOfABurstOnceTheyHaveEnded() {
+        LockstepLockProvider provider = withManualTimer(member);
+        IntStream.range(0, 600).forEach(i -> lock(provider, "file/" + i).orElseThrow());
+        setClock(NOW.plus(HOUR).plusSeconds(9));
+        timers.remove().run();
+        assertThat(map.list("").entries()).hasSize(600);
+
+        setClock(NOW.plus(HOUR).plusSeconds(11));
+        timers.remove().run();
+        timers.remove().run();
+
+        assertThat(map.list("").entries()).hasSizeLessThan(128);
+        assertThat(timers).isEmpty();
+        assertThat(member.hasStandingWork()).isFalse();
+    }
+
+    @Test
+    void nextInstanceFreesTheQuotaForOtherWriters() {
+        map.put("nightly", Instant.EPOCH.toString());
+        fill(map, "file/");
+        int full = map.list("").entries().size();
+
+        assertThat(lock(withManualTimer(member), "nightly")).isPresent();
+        assertThat(map.list("").entries()).hasSize(full - 128);
+        timers.remove().run();
+
+        assertThat(map.list("").texts()).hasSizeLessThanOrEqualTo(129).containsKey("nightly");
+    }
+
+    @Test
+    void instanceWhoseClockIsAheadDeletesNoHeldLock() {
+        Instant now = Instant.ofEpochMilli(host.group(Coordination.DEFAULT_GROUP).logTimeMillis());
+        IntStream.range(0, 300).forEach(i -> map.put("held/" + i, now.plus(HOUR).toString()));
+        setClock(now.plus(Duration.ofDays(1)));
+
+        assertThat(lock(withManualTimer(member), "other")).isPresent();
+        timers.remove().run();
+
+        assertThat(map.list("held/").entries()).hasSize(300);
+    }
+
+    @Test
+    void fewNamesNeedNoTimerAndClosingEndsIt() {
+        assertThat(lock(withManualTimer(member), "first")).isPresent();
+        assertThat(timers).isEmpty();
+        fill(map, "file/");
+        try (Coordination instance = Coordination.connect(member.group())) {
+            assertThat(lock(withManualTimer(instance), "second")).isPresent();
+        }
+
+        timers.remove().run();
+
+        assertThat(timers).isEmpty();
+    }
+
+    @Test
+    void lockThatTheQuotaRefusesSweepsAtOnce() {
+        LockstepLockProvider provider = withManualTimer(member);
+        assertThat(lock(provider, "first")).isPresent();
+        fill(map, "file/");
+
+        assertThat(lock(provider, "the second, with a long name")).isPresent();
+    }
+
+    private LockstepLockProvider withManualTimer(Coordination instance) {
+        return new LockstepLockProvider(instance, (task, nanos) -> timers.add(task));
     }
 
     @Test
@@ -128,7 +217,7 @@ class EndedLocksTest {
         map.put("a job", Instant.EPOCH.minus(HOUR).toString());
         fill(map, "file/");
         try (Coordination racing =
-                afterRead(2, () -> assertThat(lock(member, "a job")).isPresent())) {
+                afterRead(1, () -> assertThat(lock(member, "a job")).isPresent())) {
             assertThat(lock(racing, "nightly")).isPresent();
         }
         assertThat(lock(member, "a job")).isEmpty();
@@ -137,7 +226,7 @@ class EndedLocksTest {
     @Test
     void lockIsTakenIfItsEndedEntryIsDeletedAfterTheRead() {
         map.put("job", Instant.EPOCH.toString());
-        try (Coordination racing = afterRead(1, () -> map.delete("job"))) {
+        try (Coordination racing = afterRead(2, () -> map.delete("job"))) {
             assertThat(lock(racing, "job")).isPresent();
         }
     }
@@ -207,13 +296,11 @@ class EndedLocksTest {
     }
 
     private static Optional<SimpleLock> lock(Coordination instance, String name) {
-        return lock(instance, name, HOUR, HOUR);
+        return lock(new LockstepLockProvider(instance), name);
     }
 
-    private static Optional<SimpleLock> lock(
-            Coordination instance, String name, Duration atMost, Duration atLeast) {
-        return new LockstepLockProvider(instance)
-                .lock(new LockConfiguration(ClockProvider.now(), name, atMost, atLeast));
+    private static Optional<SimpleLock> lock(LockstepLockProvider provider, String name) {
+        return provider.lock(new LockConfiguration(ClockProvider.now(), name, HOUR, HOUR));
     }
 
     private static void setClock(Instant now) {
