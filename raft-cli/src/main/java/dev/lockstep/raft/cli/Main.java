@@ -101,10 +101,12 @@ public final class Main {
             String[] arguments) {
         String[] words = expandHelp(arguments);
         try {
-            return commandLine(environment, new Output(out, err, terminal), words)
+            Supplier<CommandLine> parser =
+                    () -> commandLine(environment, new Output(out, err, terminal), words);
+            return parser.get()
                     .setOut(out)
                     .setErr(err)
-                    .execute(words);
+                    .execute(ArgumentFiles.escapeText(words, parser));
         } finally {
             out.flush();
             err.flush();

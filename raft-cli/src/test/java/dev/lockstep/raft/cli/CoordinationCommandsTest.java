@@ -35,6 +35,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -323,6 +324,34 @@ class CoordinationCommandsTest {
         run("map delete shedlock held --yes").prints("deleted 0 keys");
         run("map delete shedlock --yes", HOSTILE).prints("deleted 1 key");
         assertThat(coordination.quotas().get("data").usedBytes()).isZero();
+    }
+
+    @Test
+    void keysAndNamesStayTextBesideAFileOfThatName() throws IOException {
+        start("n1");
+        String key = "@" + Files.writeString(directory.resolve("k"), "other");
+        String flags = "@" + Files.writeString(directory.resolve("flags"), "--timeout 30s");
+        DistributedMap map = coordination.map("m");
+        map.put(key, "one");
+        map.put("@" + key, "two");
+        map.put("other", "three");
+        coordination.map(key).put("k", "four");
+        coordination.atomicLong(key).set(4711);
+        coordination.lock(key).lock();
+
+        run("map get m", key).prints("one");
+        run("map get m", "@" + key).prints("two");
+        run("map get m --", key).prints("one");
+        run("map get", key, "k").prints("four");
+        run("map list m", key).prints("one");
+        run("atomic-longs list", key).prints("4711");
+        run("locks show", key).prints(key);
+        run("map get m", key, flags).prints("one");
+        run("map", flags, "get", "m", key).prints("one");
+        run("map get", flags, "m", "other").prints("three");
+        run("map delete m --yes", key).prints("deleted 1 key");
+        run("map delete m --yes --prefix", "@" + key).prints("deleted 1 key");
+        assertThat(map.list("").texts()).containsOnlyKeys("other");
     }
 
     @Test
