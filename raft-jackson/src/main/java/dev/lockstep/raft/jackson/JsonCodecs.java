@@ -44,8 +44,8 @@ public final class JsonCodecs {
     public static <C, Q, R> Codecs<C, Q, R> of(
             Class<C> commands, Class<Q> queries, Class<R> results, ValueType<?>... valueTypes) {
         return new Codecs<>(
-                of(commands, valueTypes),
-                of(queries, valueTypes),
+                JsonFormat.ofRequests(commands, List.of(valueTypes)),
+                JsonFormat.ofRequests(queries, List.of(valueTypes)),
                 new JsonFormat<>(results, Purpose.RESULT, List.of(valueTypes)));
     }
 

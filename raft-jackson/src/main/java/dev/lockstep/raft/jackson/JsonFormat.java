@@ -11,6 +11,7 @@ import com.fasterxml.jackson.core.StreamWriteConstraints;
 import com.fasterxml.jackson.core.StreamWriteFeature;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.DescribedFormat;
 import dev.lockstep.raft.spi.FormatChange;
@@ -46,6 +47,7 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
 
     private final Class<T> type;
     private final Purpose purpose;
+    private final boolean isForRequests;
     private final Shape shape;
     private volatile @Nullable Object initial;
 
@@ -59,10 +61,21 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
     }
 
     JsonFormat(Class<T> type, Purpose purpose, List<ValueType<?>> valueTypes) {
+        this(type, purpose, valueTypes, false);
+    }
+
+    private JsonFormat(
+            Class<T> type, Purpose purpose, List<ValueType<?>> valueTypes, boolean isForRequests) {
+        this.isForRequests = isForRequests;
         this.valueTypes = valueTypes;
         this.type = Objects.requireNonNull(type, "type");
         this.purpose = purpose;
         this.shape = Shapes.root(type, purpose, valueTypes);
+    }
+
+    /** Creates a format of commands or queries, whose limits also apply outside a host. */
+    static <T> JsonFormat<T> ofRequests(Class<T> type, List<ValueType<?>> valueTypes) {
+        return new JsonFormat<>(type, Purpose.REQUEST, valueTypes, true);
     }
 
     @Override
@@ -144,8 +157,14 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // the shape is that of T
     public T decode(Payload payload) {
+        return isForRequests && !UntrustedInput.isCurrent() && !UntrustedInput.readsStoredData()
+                ? UntrustedInput.decode(() -> parse(payload))
+                : parse(payload);
+    }
+
+    @SuppressWarnings("unchecked") // the shape is that of T
+    private T parse(Payload payload) {
         Object plain = purpose == Purpose.STATE ? null : PlainReader.read(shape, payload);
         if (plain != null) {
             return (T) plain;

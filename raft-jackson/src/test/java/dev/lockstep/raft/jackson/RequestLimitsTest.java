@@ -14,6 +14,7 @@ import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import java.io.DataInputStream;
+import java.io.IOException;
 import java.math.BigDecimal;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -144,5 +145,57 @@ class RequestLimitsTest {
                     public void restore(DataInputStream in) {}
                 },
                 false);
+    }
+
+    @Test
+    void commandAndQueryCodecsHaveTheLimitsInAnApplication() {
+        Codecs<Pay, Pay, Pay> codecs = JsonCodecs.of(Pay.class, Pay.class, Pay.class);
+        for (Payload beyond : List.of(pay("1E+99999999", 2), pay("1".repeat(1001), 2))) {
+            assertThatThrownBy(() -> codecs.commands().decode(beyond))
+                    .hasMessageContaining("cannot decode");
+            assertThatThrownBy(() -> codecs.queries().decode(beyond))
+                    .hasMessageContaining("cannot decode");
+            assertThat(codecs.results().decode(beyond)).isEqualTo(JSON.decode(beyond));
+        }
+    }
+
+    @Test
+    void commandCodecReadsAllThatASnapshotHolds() {
+        Codec<Pay> commands = JsonCodecs.of(Pay.class, Pay.class, Pay.class).commands();
+        Payload stored = pay("1".repeat(1001), 2);
+        class Holder implements StateMachine {
+            private Payload restored = Payload.EMPTY;
+
+            @Override
+            public Payload apply(Command command) {
+                return Payload.EMPTY;
+            }
+
+            @Override
+            public Payload query(Payload query) {
+                return restored;
+            }
+
+            @Override
+            public SnapshotSource snapshot() {
+                return out -> out.write(stored.toByteArray());
+            }
+
+            @Override
+            public void restore(DataInputStream in) throws IOException {
+                restored = commands.encode(commands.decode(Payload.wrap(in.readAllBytes())));
+            }
+        }
+        try (RaftCluster cluster = RaftCluster.simulated(1, 1)) {
+            RaftGroup group = cluster.host("n1").open("g", List.of(NodeId.of("n1")), new Holder());
+            group.propose(Payload.EMPTY).join();
+            group.snapshot().join();
+            group.close();
+            group.stopped().join();
+
+            group = cluster.host("n1").open("g", List.of(NodeId.of("n1")), new Holder());
+
+            assertThat(group.read(Payload.EMPTY).join()).isEqualTo(stored);
+        }
     }
 }

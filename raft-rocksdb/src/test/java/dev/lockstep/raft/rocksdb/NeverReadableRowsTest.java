@@ -292,7 +292,14 @@ class NeverReadableRowsTest {
 
     @Test
     void rowsAreDecodedWithoutTheLimitsForRequests() throws IOException {
-        var table = table(Codec.of(Payload::of, bytes -> "limited: " + UntrustedInput.isCurrent()));
+        var table =
+                table(
+                        Codec.of(
+                                Payload::of,
+                                bytes ->
+                                        "limited: "
+                                                + (UntrustedInput.isCurrent()
+                                                        || !UntrustedInput.readsStoredData())));
         run(
                 table,
                 tx ->

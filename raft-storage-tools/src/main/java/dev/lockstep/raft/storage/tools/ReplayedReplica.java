@@ -267,7 +267,9 @@ final class ReplayedReplica<C, R> implements Closeable {
             }
             state.restore(Payload.wrap(reader.section(SnapshotSection.REPLICATED).readAllBytes()));
             try {
-                machine().restore(new DataInputStream(reader.section(SnapshotSection.APPLICATION)));
+                UntrustedInput.restore(
+                        machine(),
+                        new DataInputStream(reader.section(SnapshotSection.APPLICATION)));
                 checkData();
             } catch (IOException | RuntimeException e) {
                 StorageException damage = reader.damage();

@@ -120,7 +120,8 @@ final class OpenStore implements AutoCloseable {
     /** Restores without committing. {@code step} runs before each quarter of the snapshot. */
     void restore(byte[] snapshot, ReadStep step) throws IOException {
         int quarter = Math.max(1, snapshot.length / 4);
-        machine.restore(
+        UntrustedInput.restore(
+                machine,
                 new DataInputStream(
                         new InputStream() {
                             private int offset;
