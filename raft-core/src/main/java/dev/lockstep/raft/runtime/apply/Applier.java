@@ -92,6 +92,9 @@ public final class Applier {
     /** Null unless the state machine has a hasher. */
     private @Nullable StateHashing hashing;
 
+    /** Whether the latest call of {@code stateHash} threw, which has been logged. */
+    private boolean hashThrew;
+
     private boolean comparesOnOpen = true;
 
     /** Null unless the state machine is durable. */
@@ -399,7 +402,7 @@ public final class Applier {
                 } else if (kind.isUrgent() && !comparesOnOpen) {
                     listener.hashed(state.hash(OptionalLong.empty()));
                 } else {
-                    listener.hashed(versionedHash());
+                    listener.hashed(versionedHash(kind));
                 }
             }
         } catch (Throwable e) {
@@ -418,8 +421,15 @@ public final class Applier {
         return result;
     }
 
-    private StateHash versionedHash() {
-        OptionalLong hash = machine.stateHash();
+    /**
+     * An exception halts only at a periodic comparison. The others depend on which hosts open or
+     * join.
+     */
+    private StateHash versionedHash(ComparisonKind kind) {
+        OptionalLong hash =
+                kind == ComparisonKind.BY_INDEX
+                        ? machine.stateHash()
+                        : Objects.requireNonNullElse(tryStateHash(), OptionalLong.empty());
         StateHash library = state.hash(OptionalLong.empty());
         return hash.isEmpty()
                 ? library
@@ -680,20 +690,43 @@ public final class Applier {
         afterAll(
                 () -> {
                     if (isRunning()) {
-                        then.accept(hashing != null ? HashOffer.OFFERED : tryStateHash());
+                        then.accept(hashing != null ? HashOffer.OFFERED : plainOffer());
                     }
                 });
     }
 
-    private HashOffer tryStateHash() {
+    private HashOffer plainOffer() {
         longStepStarted();
-        try {
-            return machine.stateHash().isPresent() ? HashOffer.OFFERED : HashOffer.NONE;
-        } catch (Throwable e) { // as with a query, no state has changed
-            JvmErrors.rethrowOutOfMemory(e);
+        OptionalLong hash = tryStateHash();
+        load.progressed(clock.nanoTime());
+        if (hash == null) {
             return HashOffer.THROWS;
-        } finally {
-            load.progressed(clock.nanoTime());
+        }
+        return hash.isPresent() ? HashOffer.OFFERED : HashOffer.NONE;
+    }
+
+    /**
+     * Returns null if the hash throws. As with a query, no state has changed, so the replica
+     * continues.
+     */
+    private @Nullable OptionalLong tryStateHash() {
+        try {
+            OptionalLong hash =
+                    Objects.requireNonNull(machine.stateHash(), "stateHash returned null");
+            hashThrew = false;
+            return hash;
+        } catch (Throwable e) {
+            JvmErrors.rethrowOutOfMemory(e);
+            if (!hashThrew) {
+                hashThrew = true;
+                log.warn(
+                        LOG,
+                        "{}: stateHash threw, so this replica's state is not compared. Correct it soon:"
+                                + " the same exception at a multiple of compare-state-every halts the replica",
+                        group,
+                        e);
+            }
+            return null;
         }
     }
 
