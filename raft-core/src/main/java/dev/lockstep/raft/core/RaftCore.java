@@ -276,6 +276,8 @@ public final class RaftCore {
             roles.current().onCompareStates();
         } else if (event instanceof Event.CompareUrgently urgent) {
             roles.current().onCompareUrgently(urgent.afterIndex(), urgent.mayOmitParts());
+        } else if (event instanceof Event.CompareLearners) {
+            roles.current().onCompareLearners();
         } else if (event instanceof Event.Closed) {
             announceClose();
         } else if (event instanceof Event.Disconnected disconnected) {

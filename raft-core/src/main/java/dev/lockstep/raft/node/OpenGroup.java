@@ -66,7 +66,7 @@ final class OpenGroup implements RaftGroup {
 
     @Override
     public Map<NodeId, PromotionWait> promotionWaits() {
-        return handle.view().promotionWaits();
+        return handle.operator().pollPromotionWaits();
     }
 
     @Override

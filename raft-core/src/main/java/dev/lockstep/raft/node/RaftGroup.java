@@ -193,6 +193,9 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      * Returns the learners that the leader would not promote now, each with the reason. The map is
      * empty unless this replica leads. Does not block.
      *
+     * <p>The leader starts a comparison that this method reports, so a caller can poll until the
+     * wait has ended.
+     *
      * @since 0.7
      */
     default Map<NodeId, PromotionWait> promotionWaits() {

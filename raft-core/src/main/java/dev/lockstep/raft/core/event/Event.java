@@ -117,6 +117,11 @@ public sealed interface Event {
     record CompareUrgently(long afterIndex, boolean mayOmitParts) implements Event {}
 
     /**
+     * Makes a leader compare the learners whose promotion would wait, although none is requested.
+     */
+    record CompareLearners() implements Event {}
+
+    /**
      * Starts a batch of proposals, and only supplies its time. The host then calls {@code
      * RaftCore.propose} for each of them, or forwards them.
      */

@@ -61,6 +61,13 @@ public final class Learners {
         return gate != null && gate.maySkipComparison() ? null : reason;
     }
 
+    /** Makes the gates that wait for a comparison start one, unless their learners ask for it. */
+    public void compareWaiting() {
+        gates.stream()
+                .filter(gate -> gate.reasonToWait() == PromotionWait.COMPARING)
+                .forEach(PromotionGate::onWanted);
+    }
+
     public void onReport(ReplicaId from, long index) {
         gates.forEach(gate -> gate.onReport(from, index));
     }

@@ -104,7 +104,10 @@ final class PromotionGate {
         return leader.comparison().standingSoFar(learner.replica, evidence.afterIndex);
     }
 
-    /** Records a request to promote the learner. A mere read replica causes no comparisons. */
+    /**
+     * Records that a caller waits to promote the learner. A mere read replica causes no
+     * comparisons.
+     */
     void onWanted() {
         isWanted = true;
     }

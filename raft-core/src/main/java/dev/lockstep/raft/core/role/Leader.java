@@ -571,6 +571,11 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         }
     }
 
+    @Override
+    public void onCompareLearners() {
+        reconfiguration.learners.compareWaiting();
+    }
+
     private void compare(ComparisonKind kind) {
         comparison().requested(kind, append(EntryKind.COMPARE_STATE, kind.payload()).index());
     }

@@ -116,6 +116,7 @@ public final class LeaderQuiescence {
                 || event instanceof Event.ChangeMembership
                 || event instanceof Event.CompareStates
                 || event instanceof Event.CompareUrgently
+                || event instanceof Event.CompareLearners
                 || event instanceof Event.WriteRefused
                 || event instanceof Event.EntryCorrupt;
     }

@@ -148,6 +148,8 @@ public abstract sealed class RoleState
 
     public void onCompareUrgently(long afterIndex, boolean mayOmitParts) {}
 
+    public void onCompareLearners() {}
+
     /** Called when this replica has computed a state hash. */
     public void onStateHash(StateHash hash) {}
 

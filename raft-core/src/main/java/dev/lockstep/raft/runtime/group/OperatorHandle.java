@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.PeerProgress;
+import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.SnapshotTransfer;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.backup.BackupStream;
@@ -18,6 +19,7 @@ import dev.lockstep.raft.runtime.turn.GroupContext;
 import dev.lockstep.raft.spi.HostIdentity;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
@@ -34,6 +36,9 @@ public final class OperatorHandle {
     private final GroupLifecycle lifecycle;
     private final AdmissionControl admission;
     private final AtomicInteger waiters = new AtomicInteger();
+
+    /** Keeps a caller that polls from filling the mailbox. */
+    private volatile boolean isComparisonQueued;
 
     OperatorHandle(GroupContext group, GroupLifecycle lifecycle, AdmissionControl admission) {
         this.group = group;
@@ -116,6 +121,26 @@ public final class OperatorHandle {
         Waiter<List<NodeId>> waiter = new Waiter<>(group.callbacks().completionLoop());
         lifecycle.submit(true, open -> waiter.succeed(open.core().transferTargets()), waiter::fail);
         return waiter.future();
+    }
+
+    /**
+     * Returns the learners' waits, and makes sure that a comparison among them takes place. A
+     * learner that an earlier leader has cleared asks for none, and the caller may request the
+     * promotion only once the wait has ended.
+     */
+    public Map<NodeId, PromotionWait> pollPromotionWaits() {
+        Map<NodeId, PromotionWait> waits = group.view().promotionWaits();
+        if (waits.containsValue(PromotionWait.COMPARING) && !isComparisonQueued) {
+            isComparisonQueued = true;
+            lifecycle.submit(
+                    false,
+                    open -> {
+                        isComparisonQueued = false;
+                        open.step(new Event.CompareLearners());
+                    },
+                    stopped -> isComparisonQueued = false);
+        }
+        return waits;
     }
 
     /** Makes a leader probe its voters' links, ahead of {@link #transferTargets}. */

@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -58,6 +59,8 @@ class PromotionSimulationTest {
     private Consumer<Duration> sleeper;
     private final List<Counter> machines = new ArrayList<>();
 
+    private int plainHashes;
+
     // The release of the next replica.
     private Hash hash = Hash.HASHER;
     private long hashMillis;
@@ -69,7 +72,8 @@ class PromotionSimulationTest {
         PLAIN,
         HASHER,
         OTHER_VERSION,
-        THROWS
+        THROWS,
+        PLAIN_THROWS
     }
 
     private final class Counter implements StateMachine, StateHasher {
@@ -104,6 +108,10 @@ class PromotionSimulationTest {
 
         @Override
         public OptionalLong stateHash() {
+            plainHashes++;
+            if (kind == Hash.PLAIN_THROWS) {
+                throw new IllegalStateException("no hash");
+            }
             return kind == Hash.PLAIN ? OptionalLong.of(count) : OptionalLong.empty();
         }
 
@@ -114,7 +122,9 @@ class PromotionSimulationTest {
 
         @Override
         public StateHasher stateHasher() {
-            return kind == Hash.NONE || kind == Hash.PLAIN ? null : this;
+            return kind == Hash.NONE || kind == Hash.PLAIN || kind == Hash.PLAIN_THROWS
+                    ? null
+                    : this;
         }
 
         @Override
@@ -258,6 +268,56 @@ class PromotionSimulationTest {
         restoreMillis = 5_000;
 
         assertThat(votesWithin(addVoter(), PROMPT_MILLIS)).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "PLAIN_THROWS, PLAIN_THROWS",
+        "PLAIN_THROWS, PLAIN",
+        "PLAIN_THROWS, HASHER",
+        "PLAIN, PLAIN_THROWS",
+        "HASHER, PLAIN_THROWS"
+    })
+    void stateHashThatThrowsHaltsNoReplicaWhenAVoterIsAdded(Hash old, Hash next) {
+        hash = old;
+        start(3, 1);
+        hash = next;
+
+        assertThat(votesWithin(addVoter(), 3_000)).isTrue();
+
+        cluster.nodes().forEach(cluster::kill);
+        cluster.nodes().forEach(cluster::start);
+        pass(10_000);
+        assertThat(cluster.nodes()).allMatch(node -> group.on(node).status().fault() == null);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0s", "3s"})
+    void readReplicaIsComparedAgainOnlyForACallerThatPollsItsWait(String sleepAfter) {
+        hash = Hash.PLAIN;
+        start(3, 1);
+        cluster.options(OPTIONS.with().electionPriority(0).build());
+        String node = cluster.add();
+        change(MembershipChange.builder().addLearner(node));
+        cluster.nodes()
+                .forEach(
+                        each ->
+                                cluster.host(each)
+                                        .changeOptions(
+                                                Map.of("sleep-after", sleepAfter), List.of()));
+        pass(3_000);
+        plainHashes = 0;
+        cluster.kill("n1");
+        pass(30_000);
+        assertThat(plainHashes).isZero();
+
+        for (int poll = 0; poll < 8 && waitOf(node) != null; poll++) {
+            pass(500);
+        }
+
+        assertThat(waitOf(node)).isNull();
+        pass(60_000);
+        assertThat(plainHashes).as("one for each running replica").isEqualTo(3);
     }
 
     @Test
