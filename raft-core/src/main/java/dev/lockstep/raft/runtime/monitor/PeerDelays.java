@@ -29,7 +29,8 @@ import org.slf4j.Logger;
  * <p>Late responses come in bursts, so they lower the estimate by time and not by number. A prompt
  * one halves it. After a pause or a stalled link, the late responses all arrive before the prompt
  * ones. On a starved host, an idle loop responds promptly while other loops still hold earlier
- * probes, so prompt responses do not count while they overtake late ones. {@code
+ * probes, so prompt responses do not count while they overtake late ones. Nor do they between
+ * repeated stalls of most peers, when no other leader would do better. {@code
  * StretchedTimeoutsTest} has the situations that any change of this rule must pass.
  *
  * <p>The factor applies to election timers, check quorum and bootstrap retries, but never to
@@ -72,26 +73,31 @@ public final class PeerDelays {
         /** When a late response last showed that such a run had only overtaken it. */
         long overtakenNanos;
 
+        /** When a late response last showed that such a run had been brief. */
+        long relapsedNanos;
+
         Peer(long nowNanos) {
             sinceNanos = nowNanos;
             promptSinceNanos = nowNanos;
             overtakenNanos = nowNanos;
+            relapsedNanos = nowNanos;
             nextProbeNanos = nowNanos;
             nextWarningNanos = nowNanos;
         }
 
-        /** Records a response, and returns whether it is prompt and can be trusted. */
-        boolean showsRecovery(long sentNanos, long nowNanos, long timeoutNanos) {
+        void classify(long sentNanos, long nowNanos, long timeoutNanos) {
             long intervalNanos = timeoutNanos / PROBES_PER_TIMEOUT;
             boolean wasPrompt = isPrompt;
             isPrompt = nowNanos - sentNanos < intervalNanos;
             if (isPrompt && !wasPrompt) {
                 promptSinceNanos = nowNanos;
-            } else if (sentNanos < promptSinceNanos
-                    && nowNanos - promptSinceNanos >= intervalNanos) {
-                overtakenNanos = nowNanos;
+            } else if (!isPrompt && nowNanos - promptSinceNanos >= intervalNanos) {
+                overtakenNanos = sentNanos < promptSinceNanos ? nowNanos : overtakenNanos;
+                relapsedNanos =
+                        sentNanos < promptSinceNanos + EXPIRY_TIMEOUTS * timeoutNanos
+                                ? nowNanos
+                                : relapsedNanos;
             }
-            return isPrompt && nowNanos - overtakenNanos > Math.min(delayNanos, timeoutNanos);
         }
     }
 
@@ -132,7 +138,13 @@ public final class PeerDelays {
             return;
         }
         long sample = nowNanos - sentNanos;
-        boolean hasRecovered = peer.showsRecovery(sentNanos, nowNanos, timeoutNanos);
+        peer.classify(sentNanos, nowNanos, timeoutNanos);
+        long doubtedNanos =
+                peer.slowdown > 1 && areMostSlow(nowNanos)
+                        ? peer.relapsedNanos
+                        : peer.overtakenNanos;
+        boolean hasRecovered =
+                peer.isPrompt && nowNanos - doubtedNanos > Math.min(peer.delayNanos, timeoutNanos);
         peer.delayNanos =
                 Math.max(sample, hasRecovered ? peer.delayNanos / 2 : decayed(peer, nowNanos));
         peer.sampledNanos = nowNanos;
@@ -161,6 +173,11 @@ public final class PeerDelays {
                     timeoutNanos / 1_000_000,
                     peer.slowdown);
         }
+    }
+
+    private boolean areMostSlow(long nowNanos) {
+        return 2 * peers.keySet().stream().filter(node -> slowdown(node, nowNanos) > 1).count()
+                > peers.size();
     }
 
     private static long decayed(Peer peer, long nowNanos) {

@@ -22,6 +22,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -94,6 +95,25 @@ class StretchedTimeoutsTest {
 
         assertThat(ninthDecile).isLessThanOrEqualTo(1_000 * situation.nineInTenSeconds);
         assertThat(longest).isLessThanOrEqualTo(1_000 * situation.allSeconds);
+    }
+
+    /** Each election would fail the writes in flight, and no other leader would do better. */
+    @ParameterizedTest
+    @CsvSource({"1, 400", "8, 400", "8, 800", "16, 800"})
+    void repeatedBlipsStopCausingElections(int loops, long gapMillis) throws IOException {
+        start(1, loops, 48);
+        for (int round = 0; round < 12; round++) {
+            if (round == 6) {
+                hosts.forEach(each -> each.elections = 0);
+            }
+            onEachLink((from, to) -> network.clog(from, to, Lane.CONTROL, 1_800 * MILLI));
+            pass(1_800 + gapMillis);
+        }
+
+        assertThat(Collections.max(writeToAll())).isLessThanOrEqualTo(4_000);
+        assertThat(hosts.stream().mapToInt(each -> each.elections).sum())
+                .as("of 288 stalls of a group")
+                .isLessThan(29);
     }
 
     private List<Long> run(Situation situation, int seed) {
