@@ -1,7 +1,9 @@
 package dev.lockstep.raft.coordination;
 
 import dev.lockstep.raft.coordination.state.RequiredRights;
+import dev.lockstep.raft.coordination.state.data.BucketTable;
 import dev.lockstep.raft.coordination.state.data.MapFormat;
+import dev.lockstep.raft.coordination.state.data.RateLimit;
 import dev.lockstep.raft.coordination.state.data.Tenant;
 import dev.lockstep.raft.coordination.state.lease.LeaseOwners;
 import dev.lockstep.raft.coordination.state.structure.Right;
@@ -30,6 +32,12 @@ public final class CoordinationPolicy implements AccessPolicy {
     private static final CoordinationPolicy READ_ONLY = builder("read-only").readAll().build();
     private static final List<Right> FORCED_REVOCATION =
             List.of(Right.REVOCATION, Right.INSPECTION);
+
+    /**
+     * The request with which the ShedLock provider reads the log time. It affects no other limiter.
+     */
+    private static final Payload LOG_TIME_PROBE =
+            BucketTable.request(new RateLimit("lockstep/log-time", 1, 1, 1), 1);
 
     private final Tenant tenant;
     private final boolean readsAll;
@@ -64,6 +72,9 @@ public final class CoordinationPolicy implements AccessPolicy {
     public @Nullable Payload admit(Payload command) {
         if (RequiredRights.endsLeases(command) && hasAll(FORCED_REVOCATION)) {
             return command; // with an owner, it would skip the leases of others
+        }
+        if (command.equals(LOG_TIME_PROBE) && mayWrite()) {
+            return command;
         }
         List<Right> needed = RequiredRights.ofCommand(command);
         // A transaction without writes needs no right to write, but it still takes a log entry and

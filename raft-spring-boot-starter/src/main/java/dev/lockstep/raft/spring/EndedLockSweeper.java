@@ -6,6 +6,8 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.RaftException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -43,7 +45,10 @@ final class EndedLockSweeper {
     private final Coordination coordination;
     private final DistributedMap locks;
     private final ObjLongConsumer<Runnable> timer;
-    private final AtomicLong attempts = new AtomicLong();
+
+    /** The attempts to lock, by each prefix that this client has been permitted to sweep. */
+    private final Map<String, AtomicLong> attempts = new ConcurrentHashMap<>();
+
     private final AtomicLong sweeps = new AtomicLong();
     private final Set<String> prefixesWithTimer = ConcurrentHashMap.newKeySet();
 
@@ -73,17 +78,29 @@ final class EndedLockSweeper {
     }
 
     /**
-     * Deletes at most one batch, before the first attempt to lock and once per batch of attempts.
+     * Deletes at most one batch, before the first attempt to lock under a prefix and once per batch
+     * of attempts.
      */
     void beforeAttempt(String name) {
-        if (attempts.getAndIncrement() % EndedLocks.BATCH_KEYS == 0
-                && prefixesWithTimer.stream().noneMatch(name::startsWith)) {
-            boolean unused = onPermittedPrefix(name, prefix -> sweepStart(name, prefix));
+        String known = knownPrefixOf(name);
+        AtomicLong count = attempts.get(known);
+        if (count == null
+                || (count.incrementAndGet() % EndedLocks.BATCH_KEYS == 0
+                        && !prefixesWithTimer.contains(known))) {
+            boolean unused = onPermittedPrefix(name, prefix -> sweepFirstPage(name, prefix));
         }
     }
 
-    private boolean sweepStart(String name, String prefix) {
-        EndedLocks found = sweepRoutinely(prefix, 2 * EndedLocks.BATCH_KEYS);
+    private boolean sweepFirstPage(String name, String prefix) {
+        EndedLocks found = scan(prefix, EndedLocks.MAX_KEYS);
+        try {
+            found = deleteConfirmed(found.firstBatch());
+        } catch (RaftException e) {
+            if (hasReason(e, NotDone.Reason.REFUSED)) {
+                throw e;
+            }
+            LOG.debug("Could not delete the entries of ended ShedLock locks", e);
+        }
         if (found.scanned() >= EndedLocks.BATCH_KEYS) {
             setTimer(name, prefix, 0);
         }
@@ -103,7 +120,7 @@ final class EndedLockSweeper {
             boolean unused = onPermittedPrefix(name, permitted -> sweepAll(name, permitted));
         } catch (RaftException e) {
             LOG.debug("Could not delete the entries of ended ShedLock locks", e);
-            if (!(e instanceof NotDone notDone && notDone.reason() == NotDone.Reason.CLOSED)) {
+            if (!hasReason(e, NotDone.Reason.CLOSED)) {
                 setTimer(name, prefix, 0);
             }
         }
@@ -114,7 +131,7 @@ final class EndedLockSweeper {
         EndedLocks found;
         do {
             startNanos = System.nanoTime();
-            found = sweepRoutinely(prefix, Long.MAX_VALUE);
+            found = deleteConfirmed(scan(prefix, Long.MAX_VALUE));
         } while (found.oldest().size() >= EndedLocks.BATCH_KEYS);
         if (found.scanned() >= EndedLocks.BATCH_KEYS) {
             setTimer(name, prefix, System.nanoTime() - startNanos);
@@ -122,30 +139,32 @@ final class EndedLockSweeper {
         return !found.isEmpty();
     }
 
-    private EndedLocks sweepRoutinely(String prefix, long limit) {
-        EndedLocks found =
-                EndedLocks.scan(locks, prefix, ClockProvider.now().minus(CLOCK_MARGIN), limit);
-        if (!found.isEmpty()) {
-            found = found.endedBy(logTime().minus(CLOCK_MARGIN));
-            found.deleteFrom(locks);
-        }
-        return found;
+    private EndedLocks scan(String prefix, long limit) {
+        return EndedLocks.scan(locks, prefix, ClockProvider.now().minus(CLOCK_MARGIN), limit);
+    }
+
+    private EndedLocks deleteConfirmed(EndedLocks found) {
+        EndedLocks confirmed =
+                found.isEmpty() ? found : found.endedBy(logTime().minus(CLOCK_MARGIN));
+        confirmed.deleteFrom(locks);
+        return confirmed;
     }
 
     /**
-     * Asks a rate limiter, whose response alone tells a remote client the log time. A client that
-     * may not use it relies on its own clock, as it does to take the locks that it could delete.
+     * Asks a rate limiter, whose response alone tells a remote client the log time. {@code
+     * CoordinationPolicy} admits this very request. If it is refused, as by a host before 0.8, no
+     * lock counts as ended.
      */
     private Instant logTime() {
         try {
             return Instant.ofEpochMilli(
                     coordination
-                            .rateLimiter("shedlock", 1, 1, Duration.ofMillis(1))
+                            .rateLimiter("lockstep/log-time", 1, 1, Duration.ofMillis(1))
                             .attempt(1)
                             .logTimeMillis());
         } catch (NotDone e) {
             throwUnlessRefused(e);
-            return ClockProvider.now();
+            return Instant.EPOCH;
         }
     }
 
@@ -196,15 +215,30 @@ final class EndedLockSweeper {
      * Sweeps the shortest permitted prefix. A client cannot ask for its rights, but they cover some
      * prefix of its lock's name.
      */
-    private static boolean onPermittedPrefix(String name, Predicate<String> sweep) {
-        for (int length = 0; length <= name.length(); length++) {
+    private boolean onPermittedPrefix(String name, Predicate<String> sweep) {
+        for (int length = knownPrefixOf(name).length(); length <= name.length(); length++) {
+            String prefix = name.substring(0, length);
             try {
-                return sweep.test(name.substring(0, length));
+                boolean result = sweep.test(prefix);
+                attempts.putIfAbsent(prefix, new AtomicLong());
+                return result;
             } catch (NotDone e) {
                 throwUnlessRefused(e);
+                attempts.remove(prefix);
             }
         }
         return false;
+    }
+
+    private String knownPrefixOf(String name) {
+        return attempts.keySet().stream()
+                .filter(name::startsWith)
+                .min(Comparator.naturalOrder())
+                .orElse("");
+    }
+
+    private static boolean hasReason(RaftException e, NotDone.Reason reason) {
+        return e instanceof NotDone notDone && notDone.reason() == reason;
     }
 
     private static void throwUnlessRefused(NotDone e) {

@@ -25,7 +25,7 @@ record EndedLocks(List<Entry> oldest, long scanned) {
     static final int BATCH_KEYS = 128;
 
     /** About one page of entries. It bounds the memory of a sweep and the wait for its writes. */
-    private static final int MAX_KEYS = 32 * BATCH_KEYS;
+    static final int MAX_KEYS = 32 * BATCH_KEYS;
 
     private static final Comparator<Entry> OLDEST_FIRST = Comparator.comparing(Entry::end);
 
@@ -67,6 +67,10 @@ record EndedLocks(List<Entry> oldest, long scanned) {
 
     boolean isEmpty() {
         return oldest.isEmpty();
+    }
+
+    EndedLocks firstBatch() {
+        return new EndedLocks(oldest.stream().limit(BATCH_KEYS).toList(), scanned);
     }
 
     EndedLocks endedBy(Instant time) {

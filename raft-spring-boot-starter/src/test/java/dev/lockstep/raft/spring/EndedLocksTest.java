@@ -130,6 +130,7 @@ class EndedLocksTest {
     @Test
     void nextInstanceFreesTheQuotaForOtherWriters() {
         map.put("nightly", Instant.EPOCH.toString());
+        IntStream.range(0, 300).forEach(i -> map.put("daily/" + i, NOW.plus(HOUR).toString()));
         fill(map, "file/");
         int full = map.list("").entries().size();
 
@@ -137,7 +138,8 @@ class EndedLocksTest {
         assertThat(map.list("").entries()).hasSize(full - 128);
         timers.remove().run();
 
-        assertThat(map.list("").texts()).hasSizeLessThanOrEqualTo(129).containsKey("nightly");
+        assertThat(map.list("file/").entries()).hasSizeLessThanOrEqualTo(128);
+        assertThat(map.list("daily/").entries()).hasSize(300);
     }
 
     @Test
@@ -239,6 +241,7 @@ class EndedLocksTest {
                 CoordinationPolicy.builder("orders")
                         .readKeys("shedlock", "o")
                         .writeKeys("shedlock", "orders/")
+                        .writeKeys("shedlock", "reports/")
                         .build();
         Authorizer authorizer = Authorizer.byPolicy((client, group) -> policy);
         try (ClientServer server =
@@ -250,8 +253,17 @@ class EndedLocksTest {
                         RaftClient.builder().cluster("test").seeds(server.address()).build();
                 Coordination remote =
                         Coordination.connect(client.group(Coordination.DEFAULT_GROUP))) {
-            lock(remote, "orders/nightly").orElseThrow().unlock();
+            LockstepLockProvider provider = withManualTimer(remote);
+            assertThat(lock(provider, "orders/nightly")).isPresent();
+            timers.remove().run();
+            assertThat(map.list("orders/file/").entries()).hasSizeLessThanOrEqualTo(128);
+            fill(map, "reports/file/");
+            timers.clear();
+            assertThat(lock(provider, "reports/nightly")).isPresent();
+            timers.remove().run();
+            assertThat(map.list("reports/file/").entries()).hasSizeLessThanOrEqualTo(128);
         }
+
         assertThat(map.get("other")).isPresent();
     }
 
