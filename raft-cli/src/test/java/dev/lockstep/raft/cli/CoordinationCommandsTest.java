@@ -349,6 +349,13 @@ class CoordinationCommandsTest {
         run("map get m", key, flags).prints("one");
         run("map", flags, "get", "m", key).prints("one");
         run("map get", flags, "m", "other").prints("three");
+        run("map get", flags, "m", key).prints("one");
+        run("map list m", flags).prints("three");
+        run("map get", "@" + Files.writeString(directory.resolve("both"), "m other"))
+                .prints("three");
+        run("map delete m --prefix none --yes", flags).prints("deleted 0 keys");
+        Files.writeString(directory.resolve("k"), "--prefix other");
+        run("map get m", key).prints("one");
         run("map delete m --yes", key).prints("deleted 1 key");
         run("map delete m --yes --prefix", "@" + key).prints("deleted 1 key");
         assertThat(map.list("").texts()).containsOnlyKeys("other");
