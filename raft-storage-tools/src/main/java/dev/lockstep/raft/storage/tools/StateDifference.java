@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage.tools;
 
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.apply.Wrappers;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.ComparableState;
 import dev.lockstep.raft.spi.DurableStateMachine;
@@ -132,7 +133,7 @@ final class StateDifference {
             write(writer, file);
             try (var in =
                     new DataInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
-                reader.restore(in);
+                UntrustedInput.restore(reader, in);
                 return true;
             } catch (IOException | RuntimeException refused) {
                 return false;
