@@ -7,6 +7,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -48,8 +49,14 @@ class RoundTripPropertyTest {
     private static <T extends Record> void assertRoundTrip(T value) throws IOException {
         Class<T> type = (Class<T>) value.getClass();
         Codecs<T, T, T> codecs = JsonCodecs.of(type, type, type);
-        for (Codec<T> codec : List.of(JsonCodecs.of(type), codecs.commands(), codecs.results())) {
+        for (Codec<T> codec : List.of(JsonCodecs.of(type), codecs.results())) {
             assertThat(codec.decode(codec.encode(value))).isEqualTo(value);
+        }
+        boolean outer = UntrustedInput.markStored(true); // as for a table's row
+        try {
+            assertThat(codecs.commands().decode(codecs.commands().encode(value))).isEqualTo(value);
+        } finally {
+            UntrustedInput.markStored(outer);
         }
         assertThat(StateHolder.of(value).restart().state()).isEqualTo(value);
     }
