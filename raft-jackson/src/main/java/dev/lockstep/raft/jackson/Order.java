@@ -1,6 +1,7 @@
 package dev.lockstep.raft.jackson;
 
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -26,6 +27,10 @@ enum Order {
     /** The order of a declared {@code EnumSet} or {@code EnumMap}, which is never stored. */
     ENUM("enum");
 
+    private static final Class<?> SHORT_SET = Set.of(1).getClass();
+    private static final Class<?> SINGLETON_SPLITERATOR =
+            Collections.singleton(1).spliterator().getClass();
+
     final String storedName;
 
     Order(String storedName) {
@@ -36,9 +41,29 @@ enum Order {
     static Order of(Collection<?> keys) {
         Spliterator<?> spliterator = keys.spliterator();
         if (!spliterator.hasCharacteristics(Spliterator.SORTED)) {
-            return spliterator.hasCharacteristics(Spliterator.ORDERED) ? INSERTION : CANONICAL;
+            return isOrdered(keys, spliterator) ? INSERTION : CANONICAL;
         }
         return sortedBy(spliterator.getComparator());
+    }
+
+    /**
+     * JDK 25 reports an order for {@code Set.of(x)} and JDK 17 does not, but replicas on both must
+     * agree.
+     */
+    private static boolean isOrdered(Collection<?> keys, Spliterator<?> spliterator) {
+        return spliterator.hasCharacteristics(Spliterator.ORDERED)
+                && keys.getClass() != SHORT_SET
+                && !(spliterator.getClass() == SINGLETON_SPLITERATOR && refusesNull(keys));
+    }
+
+    /** Tells a view of {@code Set.of(x)} from one of {@code Collections.singleton(x)}. */
+    private static boolean refusesNull(Collection<?> keys) {
+        try {
+            boolean unused = keys.contains(null);
+            return false;
+        } catch (NullPointerException e) {
+            return true;
+        }
     }
 
     /** Returns the order of a sorted set or map, or throws if a restore cannot reproduce it. */
@@ -59,7 +84,7 @@ enum Order {
         return value != null
                 && (value instanceof Map<?, ?> map ? map.keySet() : value) instanceof Set<?> keys
                 && !keys.isEmpty()
-                && !keys.spliterator().hasCharacteristics(Spliterator.ORDERED)
+                && !isOrdered(keys, keys.spliterator())
                 && UndeclaredOrder.isUnspecified(value);
     }
 

@@ -123,4 +123,23 @@ class CanonicalMapTest {
         assertThat(replica.state().digests().contains(equal)).isTrue();
         assertThat(replica.load(replica.json()).digests().contains(equal)).isTrue();
     }
+
+    record Names(Set<String> plain, Set<String> view, Set<String> singleton) {}
+
+    @Test
+    void setOfOneElementGetsTheSameOrderOnEveryJdk() {
+        Names names =
+                new Replica<>(
+                                new Names(
+                                        Set.of("b"),
+                                        Collections.unmodifiableSet(Set.of("b")),
+                                        Collections.singleton("b")))
+                        .state();
+
+        List.of(names.plain(), names.view(), names.singleton()).forEach(set -> set.add("a"));
+
+        assertThat(names.plain()).containsExactly("a", "b");
+        assertThat(names.view()).containsExactly("a", "b");
+        assertThat(names.singleton()).containsExactly("b", "a");
+    }
 }
