@@ -11,6 +11,7 @@ import dev.lockstep.raft.transport.netty.codec.FrameEncoder;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
 import dev.lockstep.raft.transport.netty.wire.Wire;
 import java.io.IOException;
+import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -71,7 +72,8 @@ class HostileBytesTest extends LeakChecked {
                         .as("seed 5, %d", i)
                         .isTrue();
             } catch (IOException reset) {
-                assertThat(reset).hasMessageMatching(".*(reset|Broken pipe|aborted).*");
+                // The text is in the user's language. A refusal or a timeout has another class.
+                assertThat(reset).isExactlyInstanceOf(SocketException.class);
             }
         }
         assertThat(n1.received).isEmpty();

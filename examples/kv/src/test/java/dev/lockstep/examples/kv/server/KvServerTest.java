@@ -2,6 +2,7 @@ package dev.lockstep.examples.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.lockstep.examples.kv.demo.RespClient;
@@ -18,6 +19,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
@@ -449,11 +451,17 @@ class KvServerTest {
     }
 
     @Test
-    void reportsPortInUse() {
+    void reportsPortInUse() throws IOException {
         InetSocketAddress taken =
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port());
+        String systemText; // in the user's language
+        try (ServerSocket second = new ServerSocket()) {
+            systemText = catchThrowable(() -> second.bind(taken)).getMessage();
+        }
+
         assertThatThrownBy(() -> KvServer.start(server.group, server.store, server.clock, taken))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("the port is in use");
+                .hasMessageContaining(
+                        systemText.contains("in use") ? "the port is in use" : systemText);
     }
 }
