@@ -113,7 +113,7 @@ class EndedLocksTest {
     @Test
     void timerDeletesTheEntriesOfABurstOnceTheyHaveEnded() {
         LockstepLockProvider provider = withManualTimer(member);
-        IntStream.range(0, 600).forEach(i -> lock(provider, "file/" + i).orElseThrow());
+        IntStream.range(0, 600).forEach(i -> assertThat(lock(provider, "file/" + i)).isPresent());
         setClock(NOW.plus(HOUR).plusSeconds(9));
         timers.remove().run();
         assertThat(map.list("").entries()).hasSize(600);
