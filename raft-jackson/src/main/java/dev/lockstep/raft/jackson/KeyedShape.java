@@ -16,6 +16,8 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.Spliterator;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A set, as an array, or a map, as an array of {@code [key,value]} pairs.
@@ -27,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * does on a replica that replays the log.
  */
 final class KeyedShape extends Shape {
+    private static final Logger LOG = LoggerFactory.getLogger(JsonStateMachine.class);
+
     private final Order declared;
     private final Shape keys;
 
@@ -246,6 +250,15 @@ final class KeyedShape extends Shape {
         // state.
         Order order = reportedOrder(value, Purpose.STATE);
         if (order != declared) {
+            if (!orderedInInitialState && Order.dependsOnJdk(keysOf(value))) {
+                LOG.warn(
+                        "The initial state has a Set.of or Set.copyOf with one element."
+                                + " It keeps the insertion order on this JDK,"
+                                + " but is sorted on JDK 17 and 21,"
+                                + " so replicas on different JDKs diverge if apply depends on its order."
+                                + " Copy it into a LinkedHashSet if the group has always run on this JDK,"
+                                + " and otherwise into a HashSet");
+            }
             orderedInInitialState = true;
         }
         if (values == null) {

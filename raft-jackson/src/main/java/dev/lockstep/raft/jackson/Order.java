@@ -27,7 +27,6 @@ enum Order {
     /** The order of a declared {@code EnumSet} or {@code EnumMap}, which is never stored. */
     ENUM("enum");
 
-    private static final Class<?> SHORT_SET = Set.of(1).getClass();
     private static final Class<?> SINGLETON_SPLITERATOR =
             Collections.singleton(1).spliterator().getClass();
 
@@ -41,22 +40,21 @@ enum Order {
     static Order of(Collection<?> keys) {
         Spliterator<?> spliterator = keys.spliterator();
         if (!spliterator.hasCharacteristics(Spliterator.SORTED)) {
-            return isOrdered(keys, spliterator) ? INSERTION : CANONICAL;
+            return spliterator.hasCharacteristics(Spliterator.ORDERED) ? INSERTION : CANONICAL;
         }
         return sortedBy(spliterator.getComparator());
     }
 
     /**
-     * JDK 25 reports an order for {@code Set.of(x)} and JDK 17 does not, but replicas on both must
-     * agree.
+     * Returns whether this JDK reports an order for a set that has none on JDK 17, as JDK 25 does
+     * for {@code Set.of(x)}. {@link #of} must keep that order, or a stored log would replay
+     * differently.
      */
-    private static boolean isOrdered(Collection<?> keys, Spliterator<?> spliterator) {
-        return spliterator.hasCharacteristics(Spliterator.ORDERED)
-                && keys.getClass() != SHORT_SET
-                && !(spliterator.getClass() == SINGLETON_SPLITERATOR && refusesNull(keys));
+    static boolean dependsOnJdk(Collection<?> keys) {
+        return keys.spliterator().getClass() == SINGLETON_SPLITERATOR && refusesNull(keys);
     }
 
-    /** Tells a view of {@code Set.of(x)} from one of {@code Collections.singleton(x)}. */
+    /** Tells {@code Set.of(x)} from {@code Collections.singleton(x)}, also behind a view. */
     private static boolean refusesNull(Collection<?> keys) {
         try {
             boolean unused = keys.contains(null);
@@ -84,7 +82,8 @@ enum Order {
         return value != null
                 && (value instanceof Map<?, ?> map ? map.keySet() : value) instanceof Set<?> keys
                 && !keys.isEmpty()
-                && !isOrdered(keys, keys.spliterator())
+                && (!keys.spliterator().hasCharacteristics(Spliterator.ORDERED)
+                        || dependsOnJdk(keys))
                 && UndeclaredOrder.isUnspecified(value);
     }
 

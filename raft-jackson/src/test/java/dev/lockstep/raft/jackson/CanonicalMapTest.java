@@ -118,28 +118,9 @@ class CanonicalMapTest {
     @Test
     void keyWithAnArrayIsFoundByContent() {
         Replica<Seen> replica =
-                new Replica<>(new Seen(Set.of(List.of(new Digest(new byte[] {1})))));
+                new Replica<>(new Seen(new HashSet<>(Set.of(List.of(new Digest(new byte[] {1}))))));
         List<Digest> equal = new ArrayList<>(List.of(new Digest(new byte[] {1})));
         assertThat(replica.state().digests().contains(equal)).isTrue();
         assertThat(replica.load(replica.json()).digests().contains(equal)).isTrue();
-    }
-
-    record Names(Set<String> plain, Set<String> view, Set<String> singleton) {}
-
-    @Test
-    void setOfOneElementGetsTheSameOrderOnEveryJdk() {
-        Names names =
-                new Replica<>(
-                                new Names(
-                                        Set.of("b"),
-                                        Collections.unmodifiableSet(Set.of("b")),
-                                        Collections.singleton("b")))
-                        .state();
-
-        List.of(names.plain(), names.view(), names.singleton()).forEach(set -> set.add("a"));
-
-        assertThat(names.plain()).containsExactly("a", "b");
-        assertThat(names.view()).containsExactly("a", "b");
-        assertThat(names.singleton()).containsExactly("b", "a");
     }
 }
