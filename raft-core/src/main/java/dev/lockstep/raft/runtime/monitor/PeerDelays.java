@@ -8,7 +8,9 @@ import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.quorum.Quorum;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -30,7 +32,7 @@ import org.slf4j.Logger;
  * one halves it. After a pause or a stalled link, the late responses all arrive before the prompt
  * ones. On a starved host, an idle loop responds promptly while other loops still hold earlier
  * probes, so prompt responses do not count while they overtake late ones. Nor do they between
- * repeated stalls of most peers, when no other leader would do better. {@code
+ * repeated delays of most peers, when no other leader would do better. {@code
  * StretchedTimeoutsTest} has the situations that any change of this rule must pass.
  *
  * <p>The factor applies to election timers, check quorum and bootstrap retries, but never to
@@ -73,14 +75,16 @@ public final class PeerDelays {
         /** When a late response last showed that such a run had only overtaken it. */
         long overtakenNanos;
 
-        /** When a late response last showed that such a run had been brief. */
-        long relapsedNanos;
+        long lastLateNanos;
+
+        /** Whether the latest burst of late responses followed soon after another. */
+        boolean isOftenLate;
 
         Peer(long nowNanos) {
             sinceNanos = nowNanos;
             promptSinceNanos = nowNanos;
             overtakenNanos = nowNanos;
-            relapsedNanos = nowNanos;
+            lastLateNanos = nowNanos;
             nextProbeNanos = nowNanos;
             nextWarningNanos = nowNanos;
         }
@@ -91,18 +95,21 @@ public final class PeerDelays {
             isPrompt = nowNanos - sentNanos < intervalNanos;
             if (isPrompt && !wasPrompt) {
                 promptSinceNanos = nowNanos;
-            } else if (!isPrompt && nowNanos - promptSinceNanos >= intervalNanos) {
-                overtakenNanos = sentNanos < promptSinceNanos ? nowNanos : overtakenNanos;
-                relapsedNanos =
-                        sentNanos < promptSinceNanos + EXPIRY_TIMEOUTS * timeoutNanos
-                                ? nowNanos
-                                : relapsedNanos;
+            } else if (!isPrompt) {
+                if (sentNanos < promptSinceNanos && nowNanos - promptSinceNanos >= intervalNanos) {
+                    overtakenNanos = nowNanos;
+                }
+                if (nowNanos - lastLateNanos >= intervalNanos) {
+                    isOftenLate = sentNanos - lastLateNanos < EXPIRY_TIMEOUTS * timeoutNanos;
+                }
+                lastLateNanos = nowNanos;
             }
         }
     }
 
     private final Map<NodeId, Boolean> connections;
     private final Map<NodeId, Peer> peers = new HashMap<>();
+    private final Map<Runnable, Executor> awaitingRecovery = new LinkedHashMap<>();
 
     /** When the last slowdown of any peer ends. */
     private volatile long expiresNanos = Long.MIN_VALUE;
@@ -140,14 +147,15 @@ public final class PeerDelays {
         long sample = nowNanos - sentNanos;
         peer.classify(sentNanos, nowNanos, timeoutNanos);
         long doubtedNanos =
-                peer.slowdown > 1 && areMostSlow(nowNanos)
-                        ? peer.relapsedNanos
+                peer.isOftenLate && 2 * countSlow(nowNanos) > peers.size()
+                        ? peer.lastLateNanos
                         : peer.overtakenNanos;
         boolean hasRecovered =
                 peer.isPrompt && nowNanos - doubtedNanos > Math.min(peer.delayNanos, timeoutNanos);
         peer.delayNanos =
                 Math.max(sample, hasRecovered ? peer.delayNanos / 2 : decayed(peer, nowNanos));
         peer.sampledNanos = nowNanos;
+        boolean wasSlow = peer.slowdown > 1;
         peer.slowdown =
                 peer.delayNanos < timeoutNanos / 2
                         ? 1
@@ -157,6 +165,9 @@ public final class PeerDelays {
                                         ROUND_TRIPS * peer.delayNanos / timeoutNanos + 1);
         peer.expiresNanos = nowNanos + EXPIRY_TIMEOUTS * peer.slowdown * timeoutNanos;
         if (peer.slowdown == 1) {
+            if (wasSlow && countSlow(nowNanos) == 0) {
+                announceRecovery();
+            }
             return;
         }
         expiresNanos = Math.max(expiresNanos, peer.expiresNanos);
@@ -175,9 +186,21 @@ public final class PeerDelays {
         }
     }
 
-    private boolean areMostSlow(long nowNanos) {
-        return 2 * peers.keySet().stream().filter(node -> slowdown(node, nowNanos) > 1).count()
-                > peers.size();
+    /**
+     * Posts a task once, when all peers are prompt again or one is forgotten. Polling would add
+     * load to starved hosts.
+     */
+    public synchronized void onRecovery(Runnable task, Executor loop) {
+        awaitingRecovery.put(task, loop);
+    }
+
+    private void announceRecovery() {
+        awaitingRecovery.forEach((task, loop) -> loop.execute(task));
+        awaitingRecovery.clear();
+    }
+
+    private long countSlow(long nowNanos) {
+        return peers.keySet().stream().filter(node -> slowdown(node, nowNanos) > 1).count();
     }
 
     private static long decayed(Peer peer, long nowNanos) {
@@ -187,6 +210,7 @@ public final class PeerDelays {
     /** Discards a peer's measurements, because its connection has ended or is new. */
     public synchronized void forget(NodeId node) {
         peers.remove(node);
+        announceRecovery();
     }
 
     /**

@@ -380,7 +380,7 @@ public final class Replica implements GroupTurn.Owner {
         if (driver.isTickDue()) {
             housekeeping.publish(now);
         }
-        arm(Math.min(proposals.endDrain(reads.hasReads(), now), reads.endDrain(now)), now);
+        arm(Math.min(proposals.endDrain(reads.hasReads(), now), reads.endDrain(now)));
         armDeferral(now);
         writes.updateAwaitsDisk(messages.isThrottling() || memory.awaitsDisk());
     }
@@ -426,12 +426,12 @@ public final class Replica implements GroupTurn.Owner {
         context.view().update(core, proposals.unfinishedProposals());
     }
 
-    private void arm(long requestDeadlineNanos, long now) {
+    private void arm(long requestDeadlineNanos) {
         long wakeNanos = driver.wakeNanos();
         long deadline = Math.min(wakeNanos, Math.min(requestDeadlineNanos, duties.deadlineNanos()));
         if (core.slowdown() > 1 && core.leader() == null && !driver.isStopped()) {
             // Without heartbeats, no turn would notice that the stretch has ended.
-            deadline = Math.min(deadline, now + driver.options().electionTimeout().toNanos());
+            loop.delays().onRecovery(timer, loop::post);
         }
         timer.setFor(deadline, leads() && deadline == wakeNanos);
     }
