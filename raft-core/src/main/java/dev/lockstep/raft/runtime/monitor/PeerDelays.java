@@ -8,9 +8,7 @@ import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.quorum.Quorum;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -80,6 +78,9 @@ public final class PeerDelays {
         /** Whether the latest burst of late responses followed soon after another. */
         boolean isOftenLate;
 
+        /** Whether several bursts have arrived since the last prompt response. */
+        boolean staysLate;
+
         Peer(long nowNanos) {
             sinceNanos = nowNanos;
             promptSinceNanos = nowNanos;
@@ -93,6 +94,10 @@ public final class PeerDelays {
             long intervalNanos = timeoutNanos / PROBES_PER_TIMEOUT;
             boolean wasPrompt = isPrompt;
             isPrompt = nowNanos - sentNanos < intervalNanos;
+            staysLate =
+                    !isPrompt
+                            && !wasPrompt
+                            && (staysLate || nowNanos - lastLateNanos >= intervalNanos);
             if (isPrompt && !wasPrompt) {
                 promptSinceNanos = nowNanos;
             } else if (!isPrompt) {
@@ -109,7 +114,6 @@ public final class PeerDelays {
 
     private final Map<NodeId, Boolean> connections;
     private final Map<NodeId, Peer> peers = new HashMap<>();
-    private final Map<Runnable, Executor> awaitingRecovery = new LinkedHashMap<>();
 
     /** When the last slowdown of any peer ends. */
     private volatile long expiresNanos = Long.MIN_VALUE;
@@ -155,7 +159,6 @@ public final class PeerDelays {
         peer.delayNanos =
                 Math.max(sample, hasRecovered ? peer.delayNanos / 2 : decayed(peer, nowNanos));
         peer.sampledNanos = nowNanos;
-        boolean wasSlow = peer.slowdown > 1;
         peer.slowdown =
                 peer.delayNanos < timeoutNanos / 2
                         ? 1
@@ -165,9 +168,6 @@ public final class PeerDelays {
                                         ROUND_TRIPS * peer.delayNanos / timeoutNanos + 1);
         peer.expiresNanos = nowNanos + EXPIRY_TIMEOUTS * peer.slowdown * timeoutNanos;
         if (peer.slowdown == 1) {
-            if (wasSlow && countSlow(nowNanos) == 0) {
-                announceRecovery();
-            }
             return;
         }
         expiresNanos = Math.max(expiresNanos, peer.expiresNanos);
@@ -187,16 +187,13 @@ public final class PeerDelays {
     }
 
     /**
-     * Posts a task once, when all peers are prompt again or one is forgotten. Polling would add
-     * load to starved hosts.
+     * Returns when a replica with stretched timeouts and no leader should wake. It does not while a
+     * peer stays late, because that would add load to starved hosts.
      */
-    public synchronized void onRecovery(Runnable task, Executor loop) {
-        awaitingRecovery.put(task, loop);
-    }
-
-    private void announceRecovery() {
-        awaitingRecovery.forEach((task, loop) -> loop.execute(task));
-        awaitingRecovery.clear();
+    public synchronized long nextPollNanos(long nowNanos, long timeoutNanos) {
+        return peers.values().stream().anyMatch(peer -> peer.staysLate)
+                ? Long.MAX_VALUE
+                : nowNanos + timeoutNanos / PROBES_PER_TIMEOUT;
     }
 
     private long countSlow(long nowNanos) {
@@ -210,7 +207,6 @@ public final class PeerDelays {
     /** Discards a peer's measurements, because its connection has ended or is new. */
     public synchronized void forget(NodeId node) {
         peers.remove(node);
-        announceRecovery();
     }
 
     /**

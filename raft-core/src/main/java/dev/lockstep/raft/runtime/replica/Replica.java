@@ -380,7 +380,7 @@ public final class Replica implements GroupTurn.Owner {
         if (driver.isTickDue()) {
             housekeeping.publish(now);
         }
-        arm(Math.min(proposals.endDrain(reads.hasReads(), now), reads.endDrain(now)));
+        arm(Math.min(proposals.endDrain(reads.hasReads(), now), reads.endDrain(now)), now);
         armDeferral(now);
         writes.updateAwaitsDisk(messages.isThrottling() || memory.awaitsDisk());
     }
@@ -426,12 +426,14 @@ public final class Replica implements GroupTurn.Owner {
         context.view().update(core, proposals.unfinishedProposals());
     }
 
-    private void arm(long requestDeadlineNanos) {
+    private void arm(long requestDeadlineNanos, long now) {
         long wakeNanos = driver.wakeNanos();
         long deadline = Math.min(wakeNanos, Math.min(requestDeadlineNanos, duties.deadlineNanos()));
         if (core.slowdown() > 1 && core.leader() == null && !driver.isStopped()) {
-            // Without heartbeats, no turn would notice that the stretch has ended.
-            loop.delays().onRecovery(timer, loop::post);
+            // Without heartbeats, no turn would probe the peers, or notice that the stretch has
+            // ended.
+            long timeoutNanos = driver.options().electionTimeout().toNanos();
+            deadline = Math.min(deadline, loop.delays().nextPollNanos(now, timeoutNanos));
         }
         timer.setFor(deadline, leads() && deadline == wakeNanos);
     }
