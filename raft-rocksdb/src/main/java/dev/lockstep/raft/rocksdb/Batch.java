@@ -19,6 +19,7 @@ final class Batch implements RowSource {
     private final Database database;
     private final RowSource stored;
     private final DeletedRows deletedRows;
+    private final DeletionSampler deletions;
 
     /** An empty value is a deletion. */
     private final NavigableMap<byte[], Optional<byte[]>> changes =
@@ -49,6 +50,7 @@ final class Batch implements RowSource {
     Batch(Database database, RocksSettings settings) throws IOException {
         this.database = database;
         this.deletedRows = new DeletedRows(database);
+        this.deletions = new DeletionSampler(database::isInFiles);
         this.stored = deletedRows.latest();
         this.hashesRows = settings.hashesRows();
         this.rowCache = settings.memory().rowCache();
@@ -142,6 +144,11 @@ final class Batch implements RowSource {
         replace(key, oldHash, value);
     }
 
+    void delete(byte[] key, byte[] oldValue) {
+        deletions.onDelete(key, oldValue);
+        replace(key, RowHash.of(key, oldValue), null);
+    }
+
     void replace(byte[] key, long oldHash, byte @Nullable [] value) {
         if (undo == null) {
             undo = new UndoLog(hash, pendingBytes);
@@ -194,7 +201,12 @@ final class Batch implements RowSource {
     }
 
     void commit(List<Note> notes) throws IOException {
-        database.write(changes, notes, hash(), checked == null ? null : checked.unsaved());
+        database.write(
+                changes,
+                deletions.take(),
+                notes,
+                hash(),
+                checked == null ? null : checked.unsaved());
         if (checked != null) {
             checked.onCommit(changes);
         }

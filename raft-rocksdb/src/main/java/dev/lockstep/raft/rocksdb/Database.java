@@ -16,11 +16,15 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.CompactionOptions;
+import org.rocksdb.CompressionType;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.MutableDBOptions;
 import org.rocksdb.ReadOptions;
@@ -40,8 +44,9 @@ import org.rocksdb.WriteBatch;
  * notes under their 8-byte big-endian keys, and the state's hash under {@code hash}. It also has
  * each {@link TableRecord} and {@link RowEvidence} under {@code table-record/NAME}, and under
  * {@code recorded-hash} the hash of the rows that those records cover. Lockstep 0.5 writes rows
- * without either, which makes the two hashes differ. {@link #sync} uses {@code flush-mark}. Only
- * the key of a note may have 8 bytes.
+ * without either, which makes the two hashes differ. {@link #sync} uses {@code flush-mark}, and
+ * {@code deleted-bytes} has the two 8-byte numbers of {@link DeletedBytes}. Only the key of a note
+ * may have 8 bytes.
  */
 final class Database {
     private static final byte[] METADATA = "lockstep".getBytes(StandardCharsets.UTF_8);
@@ -52,10 +57,15 @@ final class Database {
     private static final byte[] NO_HASH = "none".getBytes(StandardCharsets.UTF_8);
 
     private static final byte[] FLUSH_MARK = "flush-mark".getBytes(StandardCharsets.UTF_8);
+    private static final byte[] DELETED_BYTES = "deleted-bytes".getBytes(StandardCharsets.UTF_8);
     private static final String TABLE_RECORD = "table-record/";
     private static final String LOCK_HELD = "(?s)(?!.*While open).*LOCK:.*";
 
     private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
+
+    /** A compaction holds this instead of the read lock, because a close cancels it. */
+    private final Lock compacting = new ReentrantLock();
+
     private final Set<Snapshot> snapshots = ConcurrentHashMap.newKeySet();
     private final Path path;
     private final RocksMemory memory;
@@ -65,8 +75,10 @@ final class Database {
     private final ColumnFamilyHandle metadata;
     private final Writer writer;
     private final Corruption corruption;
+    private final DeletionCompactor compactor = new DeletionCompactor(this);
     private volatile long seenBackgroundErrors;
-    private boolean closed;
+    private volatile @Nullable DeletedBytes storedDeleted;
+    private volatile boolean closed;
 
     Database(Path path, RocksSettings settings, boolean create) throws IOException {
         this.path = path;
@@ -168,19 +180,22 @@ final class Database {
     /**
      * Writes atomically.
      *
+     * @param deleted what the changes delete from the files
      * @param records the table records to change, or null if the records do not cover these rows
      */
     void write(
             Map<byte[], Optional<byte[]>> changes,
+            DeletedBytes deleted,
             List<Note> notes,
             OptionalLong hash,
             @Nullable Map<String, Optional<String>> records)
             throws IOException {
-        memory.onWrite(call(() -> writeBatch(changes, notes, hash, records)));
+        memory.onWrite(call(() -> writeBatch(changes, deleted, notes, hash, records)));
     }
 
     private long writeBatch(
             Map<byte[], Optional<byte[]>> changes,
+            DeletedBytes deleted,
             List<Note> notes,
             OptionalLong hash,
             @Nullable Map<String, Optional<String>> records)
@@ -209,19 +224,75 @@ final class Database {
                 putRecords(batch, records);
                 batch.put(metadata, RECORDED_HASH, hashBytes);
             }
+            DeletedBytes total = compactor.deleted().plus(deleted);
+            if (!total.equals(storedDeleted)) {
+                batch.put(metadata, DELETED_BYTES, total.encode());
+            }
             writer.write(batch);
+            storedDeleted = total;
+            compactor.add(deleted);
             return batch.getDataSize() + (long) batch.count() * Page.ROW_OVERHEAD_BYTES;
         }
     }
 
-    /** Runs a {@link LastLevelCompaction}, and waits for it. */
-    void compactDeletions() {
+    /** Starts to compact deleted rows away when that pays. Call it once, before any write. */
+    void startCompactor() {
         try {
-            run(() -> LastLevelCompaction.run(db));
-        } catch (IOException | IllegalStateException ignored) {
-            // The files are busy, the disk is full or the database is closed. A later call tries
-            // again. Corruption has been recorded.
+            Optional<byte[]> stored =
+                    call(() -> Optional.ofNullable(db.get(metadata, DELETED_BYTES)));
+            compactor.add(
+                    stored.isPresent()
+                            ? DeletedBytes.decode(stored.get())
+                            : files().guessDeleted());
+            compactor.onFlushed();
+        } catch (IOException ignored) {
+            // Corruption has been recorded. The other files are still readable.
         }
+    }
+
+    DeletionCompactor compactor() {
+        return compactor;
+    }
+
+    StoredFiles files() throws IOException {
+        return call(() -> StoredFiles.of(db));
+    }
+
+    boolean isInFiles(byte[] key) {
+        return unchecked(
+                () -> {
+                    try (ReadOptions files = new ReadOptions()) {
+                        files.setReadTier(ReadTier.PERSISTED_TIER);
+                        return db.get(files, key, new byte[0]) != RocksDB.NOT_FOUND;
+                    }
+                });
+    }
+
+    long bufferedDeletions() throws IOException {
+        return call(
+                () ->
+                        db.getLongProperty("rocksdb.num-deletes-active-mem-table")
+                                + db.getLongProperty("rocksdb.num-deletes-imm-mem-tables"));
+    }
+
+    /** Compacts a file into a level. Returns false if another compaction is in the way. */
+    boolean tryCompact(String file, int level) throws IOException {
+        return call(
+                compacting,
+                () -> {
+                    try (CompactionOptions output = new CompactionOptions()) {
+                        output.setCompression(CompressionType.DISABLE_COMPRESSION_OPTION) // default
+                                .setOutputFileSizeLimit(options.family.targetFileSizeBase());
+                        db.compactFiles(output, List.of(file), level, 0, null);
+                        return true;
+                    } catch (RocksDBException e) {
+                        if (e.getStatus() != null
+                                && e.getStatus().getCode() == Status.Code.Aborted) {
+                            return false;
+                        }
+                        throw e;
+                    }
+                });
     }
 
     void writeTableRecords(Map<String, Optional<String>> records) throws IOException {
@@ -317,7 +388,7 @@ final class Database {
         }
     }
 
-    private void flush(boolean wait) throws IOException {
+    void flush(boolean wait) throws IOException {
         run(
                 () -> {
                     try (FlushOptions flush = new FlushOptions()) {
@@ -412,9 +483,11 @@ final class Database {
         }
 
         private Page read(KeyRange range, boolean descending, int limit, boolean stopsAtDeletions) {
-            return range.isEmpty()
-                    ? Page.EMPTY
-                    : unchecked(
+            if (range.isEmpty()) {
+                return Page.EMPTY;
+            }
+            Page page =
+                    unchecked(
                             () ->
                                     Page.read(
                                             db,
@@ -423,6 +496,10 @@ final class Database {
                                             descending,
                                             limit,
                                             stopsAtDeletions));
+            if (page.skippedDeletions() > 0) {
+                compactor.onScan(range, page.skippedDeletions());
+            }
+            return page;
         }
 
         /** Must not run concurrently with reads of this version, or before them. */
@@ -461,6 +538,9 @@ final class Database {
             if (!closed) {
                 closed = true;
                 snapshots.forEach(db::releaseSnapshot);
+                db.cancelAllBackgroundWork(false);
+                compacting.lock(); // waits until the cancelled compaction has ended
+                compacting.unlock();
                 db.close();
                 writer.close();
                 options.close();
@@ -495,7 +575,11 @@ final class Database {
     }
 
     private <T> T call(NativeCall<T> action) throws IOException {
-        lock.readLock().lock();
+        return call(lock.readLock(), action);
+    }
+
+    private <T> T call(Lock guard, NativeCall<T> action) throws IOException {
+        guard.lock();
         try {
             if (closed) {
                 throw new IllegalStateException("the database in " + path + " is closed");
@@ -507,7 +591,7 @@ final class Database {
                     ? new StoreFullException("the database in " + path + ": " + e.getMessage(), e)
                     : new IOException("the database in " + path + " failed: " + e.getMessage(), e);
         } finally {
-            lock.readLock().unlock();
+            guard.unlock();
         }
     }
 }

@@ -53,7 +53,7 @@ final class DatabaseImport {
         Database database = new Database(path, RocksSettings.defaults(), true);
         try {
             OptionalLong hash = OptionalLong.of(RowHash.ofAll(database.latest()));
-            database.write(Map.of(), List.of(), hash, CheckedTables.ofImport());
+            database.write(Map.of(), DeletedBytes.NONE, List.of(), hash, CheckedTables.ofImport());
             database.sync();
         } finally {
             database.close();

@@ -3,6 +3,7 @@ package dev.lockstep.raft.rocksdb;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.PerfContext;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -15,9 +16,10 @@ import org.rocksdb.Status;
  * The first rows of a range, read with one native iterator.
  *
  * @param endsAtDeletions whether the read stopped at a long run of deleted rows
+ * @param skippedDeletions the deleted rows that it stepped over, or 0 if it stopped at such a run
  */
-record Page(List<Row<byte[], byte[]>> rows, boolean endsAtDeletions) {
-    static final Page EMPTY = new Page(List.of(), false);
+record Page(List<Row<byte[], byte[]>> rows, boolean endsAtDeletions, long skippedDeletions) {
+    static final Page EMPTY = new Page(List.of(), false, 0);
     static final int MAX_BYTES = 256 << 10;
     static final int ROW_OVERHEAD_BYTES = 32;
 
@@ -45,15 +47,17 @@ record Page(List<Row<byte[], byte[]>> rows, boolean endsAtDeletions) {
                 reads.setIterateUpperBound(to);
             }
             reads.setMaxSkippableInternalKeys(stopsAtDeletions ? LONG_RUN : 0);
+            PerfContext counters = db.getPerfContext(); // of this thread
+            long skippedBefore = counters.getInternalDeleteSkippedCount();
             try (RocksIterator cursor = db.newIterator(reads)) {
                 collect(cursor, descending, limit, rows);
             }
-            return new Page(rows, false);
+            return new Page(rows, false, counters.getInternalDeleteSkippedCount() - skippedBefore);
         } catch (RocksDBException e) {
             if (stopsAtDeletions
                     && e.getStatus() != null
                     && e.getStatus().getCode() == Status.Code.Incomplete) {
-                return new Page(rows, true);
+                return new Page(rows, true, 0);
             }
             throw e;
         }

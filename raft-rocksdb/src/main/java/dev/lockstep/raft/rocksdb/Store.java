@@ -61,6 +61,7 @@ final class Store {
             directory = files;
             active = database;
             batch = new Batch(database, settings);
+            database.startCompactor();
             return database.notes();
         } catch (IOException | RuntimeException e) {
             closeDatabases();
@@ -117,6 +118,7 @@ final class Store {
             }
             staged = new Database(target, settings, checkpoint == null);
             Batch restored = new Batch(staged, settings);
+            staged.startCompactor();
             restored.commit(
                     staged.notes().stream().map(note -> new Note(note.key(), null)).toList());
             users.put(staged, 1);
@@ -144,7 +146,7 @@ final class Store {
         }
         try {
             database.sync();
-            database.compactDeletions();
+            database.compactor().onFlushed();
         } finally {
             release(database);
         }

@@ -82,7 +82,7 @@ public final class Transaction extends ReadView {
         byte[] encoded = table.encodeKey(key);
         byte[] old = lookUp(table, encoded);
         if (old != null) {
-            batch.replace(encoded, RowHash.of(encoded, old), null);
+            batch.delete(encoded, old);
         }
         return old != null;
     }

@@ -56,7 +56,12 @@ class DatabaseTest {
     private static void put(Database database, int key, int valueBytes) throws IOException {
         byte[] value = new byte[valueBytes];
         new SplittableRandom(key).nextBytes(value);
-        database.write(Map.of(key(key), Optional.of(value)), List.of(), OptionalLong.of(key), null);
+        database.write(
+                Map.of(key(key), Optional.of(value)),
+                DeletedBytes.NONE,
+                List.of(),
+                OptionalLong.of(key),
+                null);
     }
 
     private static List<Integer> keys(RowSource rows) {
@@ -75,11 +80,13 @@ class DatabaseTest {
         Note kept = new Note(1, Payload.of("kept"));
         database.write(
                 Map.of(),
+                DeletedBytes.NONE,
                 List.of(kept, new Note(2, Payload.of("deleted"))),
                 OptionalLong.of(7),
                 Map.of("a", Optional.of("kept"), "b", Optional.of("deleted")));
         database.write(
                 Map.of(),
+                DeletedBytes.NONE,
                 List.of(new Note(2, null)),
                 OptionalLong.of(8),
                 Map.of("b", Optional.empty()));
@@ -89,7 +96,7 @@ class DatabaseTest {
         assertThat(database.hash()).hasValue(8);
         assertThat(database.areTableRecordsCurrent()).isTrue();
 
-        database.write(Map.of(), List.of(), OptionalLong.empty(), null);
+        database.write(Map.of(), DeletedBytes.NONE, List.of(), OptionalLong.empty(), null);
         assertThat(database.hash()).isEmpty();
         assertThat(database.areTableRecordsCurrent()).isFalse();
     }
@@ -127,7 +134,12 @@ class DatabaseTest {
         Database.Version pinned = database.pin();
         Database.Version outlivesTheDatabase = database.pin();
         put(database, 2, 1);
-        database.write(Map.of(key(1), Optional.empty()), List.of(), OptionalLong.of(0), null);
+        database.write(
+                Map.of(key(1), Optional.empty()),
+                DeletedBytes.NONE,
+                List.of(),
+                OptionalLong.of(0),
+                null);
 
         assertThat(keys(pinned)).containsExactly(1);
         assertThat(pinned.get(key(1))).hasSize(1);
@@ -185,7 +197,12 @@ class DatabaseTest {
     @Test
     void corruptFileFailsAReadOfTheTableRecords() throws IOException {
         Database database = open("a");
-        database.write(Map.of(), List.of(), OptionalLong.of(0), Map.of("a", Optional.of("record")));
+        database.write(
+                Map.of(),
+                DeletedBytes.NONE,
+                List.of(),
+                OptionalLong.of(0),
+                Map.of("a", Optional.of("record")));
         database.close();
         flipByte(tableFiles(database.path()).get(0));
 

@@ -1,25 +1,35 @@
 package dev.lockstep.raft.rocksdb;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.lockstep.raft.model.Payload;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.ObjLongConsumer;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.ColumnFamilyDescriptor;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.RocksDB;
 
-/** Deleted rows leave the store without a manual compaction. */
+/** Deleted rows leave the store when that pays, and only then. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class DeletedRowsTest {
     private static final Table<Long, String> QUEUE = Table.of("queue", Table.LONG, Table.STRING);
+    private static final Table<Long, Payload> DOCUMENTS =
+            Table.of("documents", Table.LONG, Table.BYTES);
 
     @TempDir Path root;
 
@@ -43,6 +53,164 @@ class DeletedRowsTest {
             return files.filter(file -> file.toString().endsWith(".sst")).count();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        }
+    }
+
+    private long tableBytes() throws IOException {
+        return TableFiles.tableFiles(root.resolve("db-0")).stream()
+                .mapToLong(file -> file.toFile().length())
+                .sum();
+    }
+
+    private static void change(ScriptedMachine machine, int rows, ObjLongConsumer<Transaction> row)
+            throws IOException {
+        machine.run(tx -> LongStream.range(0, rows).forEach(id -> row.accept(tx, id)));
+        machine.commit(List.of());
+    }
+
+    private static Payload randomBytes(long seed, int size) {
+        byte[] bytes = new byte[size];
+        new SplittableRandom(seed).nextBytes(bytes);
+        return Payload.wrap(bytes);
+    }
+
+    /** Stores 3 MB. */
+    private ScriptedMachine withDocuments() throws IOException {
+        var machine = ScriptedMachine.opened(root);
+        change(machine, 300, (tx, id) -> tx.put(DOCUMENTS, id, randomBytes(id, 10_000)));
+        machine.sync();
+        return machine;
+    }
+
+    /** The receipts keep RocksDB from compacting the file for its share of deletions. */
+    private static void purge(ScriptedMachine machine) throws IOException {
+        change(
+                machine,
+                290,
+                (tx, id) -> {
+                    tx.delete(DOCUMENTS, id);
+                    tx.put(QUEUE, id, "receipt");
+                });
+    }
+
+    private void awaitSpace(ScriptedMachine machine) {
+        awaitBackgroundWork().until(() -> tableBytes() < 200_000);
+        machine.run(tx -> assertThat(tx.scan(DOCUMENTS)).hasSize(10));
+        machine.run(tx -> assertThat(tx.scan(QUEUE)).hasSize(290));
+    }
+
+    /** The thread ends once it has no work. */
+    private static void awaitChecks() {
+        awaitBackgroundWork()
+                .until(
+                        () ->
+                                Thread.getAllStackTraces().keySet().stream()
+                                        .map(Thread::getName)
+                                        .noneMatch("lockstep-store-compact"::equals));
+    }
+
+    @Test
+    void purgeFreesItsSpaceAfterOneSync() throws IOException {
+        try (var machine = withDocuments()) {
+            purge(machine);
+            machine.sync();
+
+            awaitSpace(machine);
+        }
+    }
+
+    @Test
+    void fewLargeRowsAmongSmallOnesFreeTheirSpaceAfterARestart() throws IOException {
+        try (var machine = ScriptedMachine.opened(root)) {
+            change(
+                    machine,
+                    3_000,
+                    (tx, id) -> tx.put(DOCUMENTS, id, randomBytes(id, id < 3 ? 1_000_000 : 8)));
+            machine.sync();
+            change(machine, 3, (tx, id) -> tx.delete(DOCUMENTS, id));
+        }
+        assertThat(tableBytes()).isGreaterThan(3_000_000);
+
+        try (var machine = ScriptedMachine.opened(root)) {
+            awaitBackgroundWork().until(() -> tableBytes() < 200_000);
+            machine.run(tx -> assertThat(tx.scan(DOCUMENTS)).hasSize(2_997));
+        }
+    }
+
+    @Test
+    void purgeOfAnEarlierReleaseFreesItsSpaceAtTheOpen() throws Exception {
+        try (var machine = withDocuments()) {
+            purge(machine);
+        }
+        List<ColumnFamilyHandle> families = new ArrayList<>();
+        try (RocksDB db =
+                RocksDB.open(
+                        root.resolve("db-0").toString(),
+                        List.of(
+                                new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY),
+                                new ColumnFamilyDescriptor("lockstep".getBytes(UTF_8))),
+                        families)) {
+            assertThat(db.get(families.get(1), "deleted-bytes".getBytes(UTF_8))).hasSize(16);
+            db.delete(families.get(1), "deleted-bytes".getBytes(UTF_8));
+        }
+        assertThat(tableBytes()).isGreaterThan(3_000_000);
+
+        try (var machine = ScriptedMachine.opened(root)) {
+            awaitSpace(machine);
+        }
+    }
+
+    @Test
+    void largeRowsThatNeverReachAFileRewriteNothing() throws IOException {
+        try (var machine = withDocuments()) {
+            List<Path> before = TableFiles.tableFiles(root.resolve("db-0"));
+            change(machine, 300, (tx, id) -> tx.put(DOCUMENTS, -id - 1, randomBytes(id, 10_000)));
+            change(machine, 300, (tx, id) -> tx.delete(DOCUMENTS, -id - 1));
+            change(machine, 301, (tx, id) -> tx.put(DOCUMENTS, id - 1_000, Payload.EMPTY));
+            change(machine, 1, (tx, id) -> tx.put(DOCUMENTS, 299L, Payload.EMPTY));
+            machine.sync();
+            awaitChecks();
+
+            assertThat(TableFiles.tableFiles(root.resolve("db-0"))).containsAll(before);
+        }
+    }
+
+    @Test
+    void deletingATenthRewritesNothing() throws IOException {
+        try (var machine = withDocuments()) {
+            List<Path> before = TableFiles.tableFiles(root.resolve("db-0"));
+            change(machine, 30, (tx, id) -> tx.delete(DOCUMENTS, id * 10));
+            change(machine, 30, (tx, id) -> tx.put(QUEUE, id, "receipt"));
+            machine.sync();
+            awaitChecks();
+
+            assertThat(TableFiles.tableFiles(root.resolve("db-0"))).containsAll(before);
+        }
+    }
+
+    @Test
+    void repeatedScansOverScatteredDeletionsRemoveThem() throws IOException {
+        Database database = new Database(root, RocksSettings.defaults(), true);
+        try {
+            Batch batch = new Batch(database, RocksSettings.defaults());
+            for (boolean deletes : new boolean[] {false, true}) {
+                for (long id = 0; id < 20_000; id++) {
+                    boolean isGone = deletes && id % 10 != 0;
+                    batch.replace(QUEUE.encodeKey(id), 0, isGone ? null : new byte[1]);
+                }
+                batch.commit(List.of());
+            }
+            assertThat(database.bufferedDeletions()).isEqualTo(18_000);
+
+            awaitBackgroundWork()
+                    .until(
+                            () -> {
+                                assertThat(batch.page(KeyRange.ALL, false, 2_001)).hasSize(2_000);
+                                return database.bufferedDeletions() + database.files().deletions()
+                                        == 0;
+                            });
+        } finally {
+            database.close();
         }
     }
 
@@ -76,6 +244,7 @@ class DeletedRowsTest {
                 }
                 machine.sync();
             }
+            awaitChecks();
 
             assertThat(tableFiles()).as("one for each sync and column family").isEqualTo(6);
         }

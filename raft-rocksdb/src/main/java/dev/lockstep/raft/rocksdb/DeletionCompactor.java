@@ -1,0 +1,170 @@
+package dev.lockstep.raft.rocksdb;
+
+import java.io.IOException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compacts deleted rows away once they waste a third of what that compaction would read. They waste
+ * disk, which each open and sync checks, and the time of the scans that step over them.
+ *
+ * <p>All tables share the files, so a compaction can rewrite most of the store. RocksDB's own rule
+ * for files with many deletions ignores that cost, and rewrites the store at each flush of a queue.
+ * Without any rule, deleted rows stay until enough other rows have been written. Thread-safe.
+ */
+final class DeletionCompactor {
+    /** Keeps the files within 1.5 times the live rows, and rewrites at most 2 bytes per deleted. */
+    private static final int WASTE_DIVISOR = 3;
+
+    /** Stepping over a deleted row takes 0.4 µs, in which a compaction handles about 100 bytes. */
+    private static final int BYTES_PER_STEP = 100 / WASTE_DIVISOR;
+
+    /** About 0.2 s of scans, which is as long as the flush of a full write buffer takes. */
+    private static final long STEPS_PER_CHECK = 500_000;
+
+    private static final long BUSY_POLL_NANOS = 50_000_000;
+
+    /** One thread for all stores, like RocksDB's own for compactions. It ends when it is idle. */
+    private static final Executor THREAD =
+            new ThreadPoolExecutor(
+                    0,
+                    1,
+                    0,
+                    TimeUnit.SECONDS,
+                    new LinkedBlockingQueue<>(),
+                    task -> {
+                        Thread thread = new Thread(null, task, "lockstep-store-compact", 0, false);
+                        thread.setDaemon(true);
+                        return thread;
+                    });
+
+    private final Database database;
+    private final AtomicBoolean isDiskCheckQueued = new AtomicBoolean();
+
+    /** Scans may force one flush between two syncs, because flushes cause compactions. */
+    private final AtomicBoolean mayFlushForScans = new AtomicBoolean(true);
+
+    private DeletedBytes deleted = DeletedBytes.NONE;
+    private @Nullable KeyRange scanned;
+    private long steps;
+    private long nextCheckSteps = STEPS_PER_CHECK;
+
+    DeletionCompactor(Database database) {
+        this.database = database;
+    }
+
+    /** Adds the rows that a write has deleted. */
+    synchronized void add(DeletedBytes more) {
+        deleted = deleted.plus(more);
+    }
+
+    synchronized DeletedBytes deleted() {
+        return deleted;
+    }
+
+    private synchronized void subtract(DeletedBytes gone) {
+        deleted = deleted.minus(gone);
+    }
+
+    /** Records that a scan of a range has stepped over deleted rows. */
+    synchronized void onScan(KeyRange range, long moreSteps) {
+        scanned = scanned == null ? range : scanned.span(range);
+        steps += moreSteps;
+        if (steps >= nextCheckSteps) {
+            nextCheckSteps = Long.MAX_VALUE;
+            KeyRange checked = scanned;
+            inBackground(() -> checkScans(checked));
+        }
+    }
+
+    /** Starts a check of the disk. Call it after an open or a sync. */
+    void onFlushed() {
+        mayFlushForScans.set(true);
+        if (isDiskCheckQueued.compareAndSet(false, true)) {
+            inBackground(this::checkDisk);
+        }
+    }
+
+    private void checkDisk() throws IOException {
+        isDiskCheckQueued.set(false);
+        // In this order, no deletion is counted that neither the buffers nor the files show.
+        DeletedBytes counted = deleted();
+        long buffered = database.bufferedDeletions();
+        StoredFiles files = database.files();
+        DeletedBytes left = counted.limitTo(buffered + files.deletions());
+        subtract(counted.minus(left)); // RocksDB has compacted those itself
+        long cost = files.bytesToCompact(KeyRange.ALL);
+        if (cost > 0 && WASTE_DIVISOR * (left.bytes() + files.strandedBytes()) >= cost) {
+            if (buffered > 0 && left.rows() > 0) {
+                database.flush(true);
+            }
+            compact(KeyRange.ALL);
+            subtract(left);
+        }
+    }
+
+    private void checkScans(KeyRange range) throws IOException {
+        boolean isCompacted = false;
+        try {
+            if (database.bufferedDeletions() > 0 && mayFlushForScans.getAndSet(false)) {
+                database.flush(true);
+            }
+            if (WASTE_DIVISOR * wasteOfScans() >= database.files().bytesToCompact(range)) {
+                compact(range);
+                isCompacted = true;
+            }
+        } finally {
+            onScansChecked(isCompacted);
+        }
+    }
+
+    private synchronized long wasteOfScans() {
+        return steps * BYTES_PER_STEP;
+    }
+
+    private synchronized void onScansChecked(boolean isCompacted) {
+        if (isCompacted) {
+            scanned = null;
+            steps = 0;
+        }
+        nextCheckSteps = steps + STEPS_PER_CHECK;
+    }
+
+    /** Moves a range's deletions down file by file, so that no step exceeds RocksDB's own. */
+    private void compact(KeyRange range) throws IOException {
+        for (int level = 0, last = database.files().lastLevel(); level <= last; level++) {
+            for (StoredFiles.File file : database.files().levels().get(level)) {
+                while (file.deletesIn(range) && !tryCompact(level, file)) {
+                    LockSupport.parkNanos(BUSY_POLL_NANOS);
+                }
+            }
+        }
+    }
+
+    private boolean tryCompact(int level, StoredFiles.File file) throws IOException {
+        StoredFiles files = database.files();
+        return !files.contains(level, file)
+                || database.tryCompact(file.name(), files.levelAfter(level));
+    }
+
+    private interface Check {
+        void run() throws IOException;
+    }
+
+    private static void inBackground(Check check) {
+        THREAD.execute(
+                () -> {
+                    try {
+                        check.run();
+                    } catch (IOException | IllegalStateException ignored) {
+                        // The disk is full or the database is closed. A later check tries again.
+                        // Corruption has been recorded.
+                    }
+                });
+    }
+}

@@ -1,0 +1,130 @@
+package dev.lockstep.raft.rocksdb;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
+import org.rocksdb.LevelMetaData;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileMetaData;
+import org.rocksdb.TableProperties;
+
+/** The table files of a database's rows at one moment, by level. Sizes are before compression. */
+record StoredFiles(List<List<File>> levels) {
+    /** The sequence number and type that follow each key in a file. */
+    private static final int KEY_TRAILER_BYTES = 8;
+
+    record File(String name, KeyRange keys, long entries, long deletions, long bytes) {
+        boolean overlaps(KeyRange range) {
+            return !keys.intersect(range).isEmpty();
+        }
+
+        boolean deletesIn(KeyRange range) {
+            return deletions > 0 && overlaps(range);
+        }
+    }
+
+    /** Reads the counts from each file, because an open loads those of only a few. */
+    static StoredFiles of(RocksDB db) throws RocksDBException {
+        Map<String, TableProperties> byName = new HashMap<>();
+        List<LevelMetaData> listed = db.getColumnFamilyMetaData().levels();
+        db.getPropertiesOfAllTables().forEach((path, counts) -> byName.put(nameOf(path), counts));
+        List<List<File>> levels = new ArrayList<>();
+        for (LevelMetaData level : listed) {
+            List<File> files = new ArrayList<>();
+            for (SstFileMetaData file : level.files()) {
+                TableProperties counts = byName.get(nameOf(file.fileName()));
+                if (counts == null) {
+                    return of(db); // a compaction has just ended
+                }
+                files.add(describe(file, counts));
+            }
+            levels.add(files);
+        }
+        return new StoredFiles(levels);
+    }
+
+    private static String nameOf(String path) {
+        return path.substring(path.lastIndexOf('/') + 1);
+    }
+
+    private static File describe(SstFileMetaData file, TableProperties counts) {
+        long entries = counts.getNumEntries();
+        return new File(
+                file.fileName(),
+                new KeyRange(file.smallestKey(), KeyRange.successor(file.largestKey())),
+                entries,
+                counts.getNumDeletions(),
+                counts.getRawKeySize() - KEY_TRAILER_BYTES * entries + counts.getRawValueSize());
+    }
+
+    int lastLevel() {
+        return levels.size() - 1;
+    }
+
+    /** Returns the next level that has files, or else the last. */
+    int levelAfter(int level) {
+        int next = Math.min(level + 1, lastLevel());
+        while (next < lastLevel() && levels.get(next).isEmpty()) {
+            next++;
+        }
+        return next;
+    }
+
+    boolean contains(int level, File file) {
+        return levels.get(level).stream().anyMatch(each -> each.name().equals(file.name()));
+    }
+
+    long deletions() {
+        return sum(File::deletions);
+    }
+
+    /** Assumes that each deletion hides an average row, for a store of 0.7 or earlier. */
+    DeletedBytes guessDeleted() {
+        long rows = sum(File::entries) - deletions();
+        return new DeletedBytes(deletions(), sum(File::bytes) / Math.max(1, rows) * deletions());
+    }
+
+    private long sum(ToLongFunction<File> figure) {
+        return levels.stream().flatMap(List::stream).mapToLong(figure).sum();
+    }
+
+    /**
+     * Returns the size of the last level's files in which most entries are deletions. A file that
+     * overlaps no other moves there unchanged, as those of a drained queue do, and stays for good.
+     */
+    long strandedBytes() {
+        return levels.get(lastLevel()).stream()
+                .filter(file -> 2 * file.deletions() > file.entries())
+                .mapToLong(File::bytes)
+                .sum();
+    }
+
+    /** Returns the size of the files through which a range's deletions reach the last level. */
+    long bytesToCompact(KeyRange range) {
+        // The files of level 0 overlap, and leave it together.
+        boolean startsAtTop = levels.get(0).stream().anyMatch(file -> file.deletesIn(range));
+        List<File> top = startsAtTop ? levels.get(0) : List.of();
+        long bytes = top.stream().mapToLong(File::bytes).sum();
+        Optional<KeyRange> above = top.stream().map(File::keys).reduce(KeyRange::span);
+        for (List<File> level : levels.subList(1, levels.size())) {
+            List<KeyRange> moving = new ArrayList<>();
+            above.ifPresent(keys -> moving.add(keys.intersect(range)));
+            for (File file : level) {
+                if (file.deletesIn(range) || above.filter(file::overlaps).isPresent()) {
+                    bytes += file.bytes();
+                    if (file.overlaps(range)) {
+                        moving.add(file.keys());
+                    }
+                }
+            }
+            if (!level.isEmpty()) {
+                above = moving.stream().reduce(KeyRange::span);
+            }
+        }
+        return bytes;
+    }
+}
