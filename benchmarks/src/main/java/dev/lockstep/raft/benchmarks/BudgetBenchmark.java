@@ -12,11 +12,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -30,11 +28,17 @@ import java.util.stream.Stream;
  * rows in commits of 250 and syncs, waits for compaction, and then reads random rows. The writes'
  * CPU time includes that compaction. The use of the budget is sampled every 5 ms. Resident memory
  * ({@code VmHWM}) includes a pre-touched heap of 128 MiB.
+ *
+ * <p>{@code --deletions} runs each {@link DeletionLoad} instead, with the default budget and a new
+ * store for each round.
  */
 public final class BudgetBenchmark {
     private static final String USAGE =
             "Usage: benchmarks/run budget DIRECTORY [COMMIT...] [--cases=10x,100x,100-stores]"
-                    + " [--rounds=3] [--seconds=2]";
+                    + " [--rounds=3] [--seconds=2]\n"
+                    + "       benchmarks/run budget DIRECTORY [COMMIT...]"
+                    + " --deletions[=queue,purge,large-rows,survivors,small-queues]"
+                    + " [--sizes=100,1000] [--rounds=3]";
     private static final String CURRENT = "current";
     private static final List<String> JVM_FLAGS =
             List.of("-Xms128m", "-Xmx128m", "-XX:+AlwaysPreTouch", "-XX:+UseSerialGC");
@@ -46,11 +50,12 @@ public final class BudgetBenchmark {
     private final Path releases = Path.of(System.getProperty("releases", "."));
     private final List<String> versions = new ArrayList<>(List.of(CURRENT));
     private List<BudgetCase> cases = BudgetCase.ALL;
+    private List<DeletionLoad> deletions = List.of();
+    private List<String> sizesMb = List.of("100", "1000");
     private int rounds = 3;
     private Duration length = Duration.ofSeconds(2);
 
-    /** The samples by row of the table, and then by version. */
-    private final Map<String, Map<String, List<Double>>> samples = new LinkedHashMap<>();
+    private final RatioTable table = new RatioTable();
 
     private BudgetBenchmark() {}
 
@@ -72,10 +77,17 @@ public final class BudgetBenchmark {
         }
         Path parent = Files.createDirectories(Path.of(arguments[0])).toAbsolutePath();
         Path run = Files.createTempDirectory(parent, "run-");
-        for (BudgetCase shape : benchmark.cases) {
-            benchmark.run(shape, run.resolve(shape.name()));
+        if (benchmark.deletions.isEmpty()) {
+            for (BudgetCase shape : benchmark.cases) {
+                benchmark.run(shape, run.resolve(shape.name()));
+            }
         }
-        benchmark.print();
+        for (DeletionLoad load : benchmark.deletions) {
+            for (String sizeMb : benchmark.sizesMb) {
+                benchmark.run(load, sizeMb, run.resolve(load.label() + "-" + sizeMb));
+            }
+        }
+        System.out.println(benchmark.table.toMarkdown(benchmark.versions));
     }
 
     private void parse(String argument) {
@@ -86,6 +98,13 @@ public final class BudgetBenchmark {
             length = Duration.ofMillis(Math.round(Double.parseDouble(value) * 1_000));
         } else if (argument.startsWith("--cases=")) {
             cases = Stream.of(value.split(",", -1)).distinct().map(BudgetCase::named).toList();
+        } else if (argument.equals("--deletions")) {
+            deletions = List.of(DeletionLoad.values());
+        } else if (argument.startsWith("--deletions=")) {
+            deletions =
+                    Stream.of(value.split(",", -1)).distinct().map(DeletionLoad::labelled).toList();
+        } else if (argument.matches("--sizes=[1-9]\\d{1,4}(,[1-9]\\d{1,4})*")) {
+            sizesMb = Stream.of(value.split(",", -1)).distinct().toList();
         } else if (Files.isDirectory(releases.resolve(argument).resolve("raft-rocksdb"))) {
             if (!versions.contains(argument)) {
                 versions.add(argument);
@@ -103,7 +122,9 @@ public final class BudgetBenchmark {
             for (String phase : List.of("fill", "measure")) {
                 ChildJvm.stopAll(List.copyOf(workers.values()));
                 for (String version : versions) {
-                    workers.put(version, start(version, shape, directory, phase));
+                    workers.put(
+                            version,
+                            start(version, directory, BudgetWorker.class, shape.name(), phase));
                 }
                 for (ChildJvm worker : workers.values()) {
                     worker.receive(String.class, FILL_TIME);
@@ -129,13 +150,37 @@ public final class BudgetBenchmark {
         }
     }
 
-    private ChildJvm start(String version, BudgetCase shape, Path directory, String phase)
+    private void run(DeletionLoad load, String sizeMb, Path directory)
+            throws IOException, InterruptedException {
+        String name = load.label() + ", " + sizeMb + " MB: ";
+        for (int round = 1; round <= rounds; round++) {
+            System.err.println(name + "round " + round);
+            for (String version : versions) {
+                ChildJvm worker =
+                        start(version, directory, DeletionWorker.class, load.name(), sizeMb);
+                try {
+                    worker.awaitReady();
+                    worker.send("run");
+                    var result = worker.receive(DeletionWorker.Result.class, FILL_TIME);
+                    table.add(name + "MB written", version, result.writtenBytes() / 1e6);
+                    table.add(name + "MB kept", version, result.diskBytes() / 1e6);
+                    table.add(name + "files kept", version, (double) result.files());
+                    table.add(name + "CPU per scan, us", version, result.scanNanos() / 1e3);
+                    table.add(name + "CPU to open, ms", version, result.openNanos() / 1e6);
+                } finally {
+                    ChildJvm.stopAll(List.of(worker));
+                    DiskUsage.delete(directory.resolve(version).resolve("data"));
+                }
+            }
+        }
+    }
+
+    private ChildJvm start(String version, Path directory, Class<?> worker, String... arguments)
             throws IOException {
         Path home = directory.resolve(version);
         List<String> flags = new ArrayList<>(JVM_FLAGS);
         flags.add("-Djava.io.tmpdir=" + Files.createDirectories(home.resolve("data")));
-        return new ChildJvm(
-                home, flags, classPath(version), BudgetWorker.class, shape.name(), phase);
+        return new ChildJvm(home, flags, classPath(version), worker, arguments);
     }
 
     private String classPath(String version) {
@@ -160,13 +205,13 @@ public final class BudgetBenchmark {
             Result result = ask(worker, action, length);
             double cpuSeconds = worker.cpuTime().minus(before).toNanos() / 1e9;
             String row = shape.name() + (action == Action.WRITE ? ": writes" : ": reads");
-            add(row + " per second", version, result.operations() * 1e9 / result.nanos());
-            add(row + " per CPU second", version, result.operations() / cpuSeconds);
+            table.add(row + " per second", version, result.operations() * 1e9 / result.nanos());
+            table.add(row + " per CPU second", version, result.operations() / cpuSeconds);
             if (round == rounds && action == Action.READ) {
                 double percent = 100.0 * result.peakUsedBytes() / ((long) shape.budgetMib() << 20);
-                add(shape.name() + ": peak use of the budget, %", version, percent);
+                table.add(shape.name() + ": peak use of the budget, %", version, percent);
                 double residentMib = result.peakResidentBytes() / 0x1p20;
-                add(shape.name() + ": peak resident MiB", version, residentMib);
+                table.add(shape.name() + ": peak resident MiB", version, residentMib);
             }
         }
     }
@@ -187,40 +232,5 @@ public final class BudgetBenchmark {
             }
         }
         throw new IOException("a store was still busy a minute after its last operation");
-    }
-
-    private void add(String row, String version, double value) {
-        samples.computeIfAbsent(row, key -> new LinkedHashMap<>())
-                .computeIfAbsent(version, key -> new ArrayList<>())
-                .add(value);
-    }
-
-    private void print() {
-        List<String> commits = versions.subList(1, versions.size());
-        StringBuilder table = new StringBuilder("| Median (range) | " + CURRENT + " |");
-        commits.forEach(commit -> table.append(" " + commit + " | Ratio to " + commit + " |"));
-        table.append("\n| --- |").append(" ---: |".repeat(1 + 2 * commits.size()));
-        samples.forEach(
-                (row, values) -> {
-                    List<Double> own = Objects.requireNonNull(values.get(CURRENT));
-                    table.append("\n| " + row + " | " + summary("%,.0f", own.stream()) + " |");
-                    for (String commit : commits) {
-                        List<Double> old = Objects.requireNonNull(values.get(commit));
-                        Stream<Double> ratios =
-                                IntStream.range(0, own.size())
-                                        .mapToObj(i -> own.get(i) / old.get(i));
-                        table.append(" " + summary("%,.0f", old.stream()) + " |");
-                        table.append(" " + summary("%.2f", ratios) + " |");
-                    }
-                });
-        System.out.println(table);
-    }
-
-    private static String summary(String format, Stream<Double> values) {
-        List<Double> sorted = values.sorted().toList();
-        int last = sorted.size() - 1;
-        double median = (sorted.get(last / 2) + sorted.get(sorted.size() / 2)) / 2;
-        String pattern = last == 0 ? format : format + " (" + format + "-" + format + ")";
-        return String.format(Locale.ROOT, pattern, median, sorted.get(0), sorted.get(last));
     }
 }

@@ -8,6 +8,8 @@ enum Figure {
     WRITTEN("Bytes written per byte of commands", 1, 2),
     WRITTEN_BY_NEW_HOST("Written by the new member, MiB", 1 << 20, 1),
     FILES("Files per host at the end", 1, 0),
+    DISK("Disk kept per host, MiB", 1 << 20, 1),
+    STORE_DISK("Of that in RocksDB's table files, MiB", 1 << 20, 1),
     INITIAL_HEAP("Live heap at the start, MiB", 1 << 20, 1),
     HEAP("Peak live heap, MiB", 1 << 20, 1),
     FINAL_HEAP("Live heap at the end, MiB", 1 << 20, 1),

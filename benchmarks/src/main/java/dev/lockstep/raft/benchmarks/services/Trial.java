@@ -148,10 +148,20 @@ final class Trial {
 
     private void recordFiles() throws IOException {
         long files = 0;
+        long bytes = 0;
+        long storeBytes = 0;
         for (int node = 1; node <= Launch.INITIAL_HOSTS; node++) {
-            files += DiskUsage.files(cluster.data(node)).size();
+            for (var file : DiskUsage.files(cluster.data(node)).entrySet()) {
+                files++;
+                bytes += file.getValue();
+                storeBytes += file.getKey().toString().endsWith(".sst") ? file.getValue() : 0;
+            }
         }
         putQuotient(Figure.FILES, files, Launch.INITIAL_HOSTS);
+        putQuotient(Figure.DISK, bytes, Launch.INITIAL_HOSTS);
+        if (storeBytes > 0) {
+            putQuotient(Figure.STORE_DISK, storeBytes, Launch.INITIAL_HOSTS);
+        }
     }
 
     private Map<String, Integer> warnings() throws IOException {
