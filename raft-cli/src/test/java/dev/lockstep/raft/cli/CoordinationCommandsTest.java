@@ -353,9 +353,19 @@ class CoordinationCommandsTest {
         run("map list m", flags).prints("three");
         run("map get", "@" + Files.writeString(directory.resolve("both"), "m other"))
                 .prints("three");
+        for (String options : List.of("# nothing", "\"--timeout\" 30s", flags)) {
+            run("map list m", "@" + Files.writeString(directory.resolve("more"), options))
+                    .prints("three");
+        }
+        run("map list", "@" + Files.writeString(directory.resolve("more"), "m oth"))
+                .prints("three");
+        map.put("gone", "five");
+        Path selection = Files.writeString(directory.resolve("more"), "--prefix gone");
+        run("map delete m --yes", "@" + selection).prints("deleted 1 key");
         run("map delete m --prefix none --yes", flags).prints("deleted 0 keys");
         Files.writeString(directory.resolve("k"), "--prefix other");
         run("map get m", key).prints("one");
+        Files.writeString(directory.resolve("k"), "other words");
         run("map delete m --yes", key).prints("deleted 1 key");
         run("map delete m --yes --prefix", "@" + key).prints("deleted 1 key");
         assertThat(map.list("").texts()).containsOnlyKeys("other");

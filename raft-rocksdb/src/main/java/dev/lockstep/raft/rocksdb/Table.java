@@ -168,11 +168,9 @@ public final class Table<K, V> {
     /** Decodes without the limits for requests, because a table must read all that it stores. */
     private static <T> T decodeStored(Codec<T> codec, Payload stored) {
         boolean outer = UntrustedInput.mark(false);
-        boolean outerStored = UntrustedInput.markStored(true);
         try {
             return codec.decode(stored);
         } finally {
-            UntrustedInput.markStored(outerStored);
             UntrustedInput.mark(outer);
         }
     }

@@ -292,14 +292,7 @@ class NeverReadableRowsTest {
 
     @Test
     void rowsAreDecodedWithoutTheLimitsForRequests() throws IOException {
-        var table =
-                table(
-                        Codec.of(
-                                Payload::of,
-                                bytes ->
-                                        "limited: "
-                                                + (UntrustedInput.isCurrent()
-                                                        || !UntrustedInput.readsStoredData())));
+        var table = table(Codec.of(Payload::of, bytes -> "limited: " + UntrustedInput.isCurrent()));
         run(
                 table,
                 tx ->

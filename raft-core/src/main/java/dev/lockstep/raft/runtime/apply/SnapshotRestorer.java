@@ -9,7 +9,6 @@ import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
-import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.spi.SnapshotReader;
 import dev.lockstep.raft.spi.SnapshotSection;
@@ -111,12 +110,7 @@ final class SnapshotRestorer {
             }
             InputStream section = calls.untilCancelled(reader.section(SnapshotSection.APPLICATION));
             AtomicBoolean streamed = new AtomicBoolean();
-            boolean outer = UntrustedInput.markStored(true);
-            try {
-                calls.run(() -> streamed.set(snapshots.restore(id, section)));
-            } finally {
-                UntrustedInput.markStored(outer);
-            }
+            calls.run(() -> streamed.set(snapshots.restore(id, section)));
             if (streamed.get()) {
                 reader.finish();
             }

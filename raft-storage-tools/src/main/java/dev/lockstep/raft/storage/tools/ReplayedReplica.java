@@ -267,9 +267,7 @@ final class ReplayedReplica<C, R> implements Closeable {
             }
             state.restore(Payload.wrap(reader.section(SnapshotSection.REPLICATED).readAllBytes()));
             try {
-                UntrustedInput.restore(
-                        machine(),
-                        new DataInputStream(reader.section(SnapshotSection.APPLICATION)));
+                machine().restore(new DataInputStream(reader.section(SnapshotSection.APPLICATION)));
                 checkData();
             } catch (IOException | RuntimeException e) {
                 StorageException damage = reader.damage();

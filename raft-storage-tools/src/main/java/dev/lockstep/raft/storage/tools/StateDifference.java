@@ -2,7 +2,6 @@ package dev.lockstep.raft.storage.tools;
 
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.apply.Wrappers;
-import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.ComparableState;
 import dev.lockstep.raft.spi.DurableStateMachine;
@@ -133,7 +132,7 @@ final class StateDifference {
             write(writer, file);
             try (var in =
                     new DataInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
-                UntrustedInput.restore(reader, in);
+                reader.restore(in);
                 return true;
             } catch (IOException | RuntimeException refused) {
                 return false;

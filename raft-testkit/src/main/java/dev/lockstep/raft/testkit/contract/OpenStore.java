@@ -120,8 +120,7 @@ final class OpenStore implements AutoCloseable {
     /** Restores without committing. {@code step} runs before each quarter of the snapshot. */
     void restore(byte[] snapshot, ReadStep step) throws IOException {
         int quarter = Math.max(1, snapshot.length / 4);
-        UntrustedInput.restore(
-                machine,
+        machine.restore(
                 new DataInputStream(
                         new InputStream() {
                             private int offset;

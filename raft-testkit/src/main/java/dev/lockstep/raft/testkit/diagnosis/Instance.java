@@ -156,7 +156,7 @@ final class Instance extends ForwardingMachine {
     public void restore(DataInputStream in) throws IOException {
         subject.snapshotOrRestoreAt(lastIndex);
         commit();
-        UntrustedInput.restore(machine, in);
+        machine.restore(in);
         if (machine instanceof DurableStateMachine durable) {
             durable.checkData();
         }

@@ -140,8 +140,7 @@ final class Replica implements AutoCloseable {
         call(
                 "restore()",
                 () -> {
-                    UntrustedInput.restore(
-                            machine,
+                    machine.restore(
                             new DataInputStream(new ByteArrayInputStream(snapshot.toByteArray())));
                     if (machine instanceof DurableStateMachine durable) {
                         durable.checkData();
