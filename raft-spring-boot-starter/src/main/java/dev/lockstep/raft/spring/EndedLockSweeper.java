@@ -4,12 +4,13 @@ import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedMap;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.RaftException;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
+import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -42,6 +43,9 @@ final class EndedLockSweeper {
     /** Every instance has a timer, so its scans get only a hundredth of the time. */
     private static final int TIMER_PAUSE_FACTOR = 100;
 
+    private static final Map<Coordination, WeakReference<EndedLockSweeper>> SHARED =
+            new WeakHashMap<>();
+
     private final Coordination coordination;
     private final DistributedMap locks;
     private final ObjLongConsumer<Runnable> timer;
@@ -70,11 +74,35 @@ final class EndedLockSweeper {
         this.timer = timer;
     }
 
-    static void runOnNewThread(Runnable task, long delayNanos) {
-        Thread thread = new Thread(null, task, "lockstep-shedlock-sweep", 0, false);
+    /** Returns the sweeper that all providers of an instance share, so that they need one timer. */
+    static EndedLockSweeper of(Coordination coordination, DistributedMap locks) {
+        synchronized (SHARED) {
+            WeakReference<EndedLockSweeper> known = SHARED.get(coordination);
+            EndedLockSweeper sweeper = known == null ? null : known.get();
+            if (sweeper == null) {
+                sweeper = new EndedLockSweeper(coordination, locks, EndedLockSweeper::runLater);
+                SHARED.put(coordination, new WeakReference<>(sweeper));
+            }
+            return sweeper;
+        }
+    }
+
+    /**
+     * Starts a thread, because the JDK's shared timer would keep the application's class loader.
+     */
+    private static void runLater(Runnable task, long delayNanos) {
+        Runnable delayed =
+                () -> {
+                    try {
+                        TimeUnit.NANOSECONDS.sleep(delayNanos);
+                        task.run();
+                    } catch (InterruptedException e) {
+                        Thread.currentThread().interrupt();
+                    }
+                };
+        Thread thread = new Thread(null, delayed, "lockstep-shedlock-sweep", 0, false);
         thread.setDaemon(true);
-        CompletableFuture.delayedExecutor(delayNanos, TimeUnit.NANOSECONDS, Runnable::run)
-                .execute(thread::start);
+        thread.start();
     }
 
     /**

@@ -34,16 +34,19 @@ public final class LockstepLockProvider implements ExtensibleLockProvider {
     /** The revision of a key that does not exist. */
     private static final long ABSENT = 0;
 
+    private static final String MAP = "shedlock";
+
     private final DistributedMap locks;
     private final EndedLockSweeper sweeper;
 
     /** Creates a provider. The caller continues to own {@code coordination}. */
     public LockstepLockProvider(Coordination coordination) {
-        this(coordination, EndedLockSweeper::runOnNewThread);
+        locks = coordination.map(MAP);
+        sweeper = EndedLockSweeper.of(coordination, locks);
     }
 
     LockstepLockProvider(Coordination coordination, ObjLongConsumer<Runnable> timer) {
-        locks = coordination.map("shedlock");
+        locks = coordination.map(MAP);
         sweeper = new EndedLockSweeper(coordination, locks, timer);
     }
 

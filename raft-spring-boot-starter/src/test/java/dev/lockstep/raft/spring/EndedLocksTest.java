@@ -111,6 +111,11 @@ class EndedLocksTest {
     }
 
     @Test
+    void providersOfOneInstanceShareTheirSweeper() {
+        assertThat(EndedLockSweeper.of(member, map)).isSameAs(EndedLockSweeper.of(member, map));
+    }
+
+    @Test
     void timerDeletesTheEntriesOfABurstOnceTheyHaveEnded() {
         LockstepLockProvider provider = withManualTimer(member);
         IntStream.range(0, 600).forEach(i -> assertThat(lock(provider, "file/" + i)).isPresent());
