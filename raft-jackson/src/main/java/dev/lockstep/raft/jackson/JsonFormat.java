@@ -158,9 +158,17 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
 
     @Override
     public T decode(Payload payload) {
-        return isForRequests && !UntrustedInput.isCurrent() && !UntrustedInput.readsStoredData()
-                ? UntrustedInput.decode(() -> parse(payload))
-                : parse(payload);
+        if (!isForRequests || UntrustedInput.isCurrent()) {
+            return parse(payload);
+        }
+        try {
+            return UntrustedInput.decode(() -> parse(payload));
+        } catch (IllegalArgumentException refused) {
+            if (StateMachineCalls.isCurrent()) {
+                return parse(payload); // stored data must stay readable
+            }
+            throw refused;
+        }
     }
 
     @SuppressWarnings("unchecked") // the shape is that of T

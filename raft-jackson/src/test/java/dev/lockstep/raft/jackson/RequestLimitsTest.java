@@ -13,7 +13,9 @@ import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.util.List;
@@ -157,6 +159,54 @@ class RequestLimitsTest {
                     .hasMessageContaining("cannot decode");
             assertThat(codecs.results().decode(beyond)).isEqualTo(JSON.decode(beyond));
         }
+    }
+
+    /** Loads its data before a host knows it. */
+    static final class Store<T> implements StateMachine {
+        final T loaded;
+        private final Codec<T> codec;
+        private final Payload stored;
+
+        Store(Codec<T> codec, Payload stored) {
+            this.codec = codec;
+            this.stored = stored;
+            loaded = codec.decode(stored);
+        }
+
+        static <T> T parseRequest(Codec<T> codec, Payload body) {
+            return codec.decode(body);
+        }
+
+        @Override
+        public Payload apply(Command command) {
+            return Payload.EMPTY;
+        }
+
+        @Override
+        public Payload query(Payload query) {
+            return Payload.EMPTY;
+        }
+
+        @Override
+        public SnapshotSource snapshot() {
+            return out -> out.write(codec.encode(codec.decode(stored)).toByteArray());
+        }
+
+        @Override
+        public void restore(DataInputStream in) {}
+    }
+
+    @Test
+    void stateMachineReadsItsStoredDataWithItsCommandCodec() throws IOException {
+        Codec<Pay> commands = JsonCodecs.of(Pay.class, Pay.class, Pay.class).commands();
+        Payload stored = pay("1".repeat(1001), 2);
+        var written = new ByteArrayOutputStream();
+
+        new Store<>(commands, stored).snapshot().writeTo(new DataOutputStream(written));
+
+        assertThat(Payload.wrap(written.toByteArray())).isEqualTo(stored);
+        assertThatThrownBy(() -> Store.parseRequest(commands, stored))
+                .hasMessageContaining("cannot decode");
     }
 
     @Test

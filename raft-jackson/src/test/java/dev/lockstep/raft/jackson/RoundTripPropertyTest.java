@@ -7,7 +7,6 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
-import dev.lockstep.raft.runtime.request.UntrustedInput;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -52,13 +51,11 @@ class RoundTripPropertyTest {
         for (Codec<T> codec : List.of(JsonCodecs.of(type), codecs.results())) {
             assertThat(codec.decode(codec.encode(value))).isEqualTo(value);
         }
-        boolean outer = UntrustedInput.markStored(true); // as for a table's row
-        try {
-            assertThat(codecs.commands().decode(codecs.commands().encode(value))).isEqualTo(value);
-        } finally {
-            UntrustedInput.markStored(outer);
-        }
-        assertThat(StateHolder.of(value).restart().state()).isEqualTo(value);
+        assertThat(
+                        new RequestLimitsTest.Store<>(
+                                        codecs.commands(), codecs.commands().encode(value))
+                                .loaded)
+                .isEqualTo(value);
     }
 
     private static long oneOf(Random random, long... options) {
