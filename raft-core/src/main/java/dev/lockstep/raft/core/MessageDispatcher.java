@@ -171,14 +171,7 @@ final class MessageDispatcher {
                     new AppendRejected(
                             state.terms.current(), append.previous().index(), LogPosition.ZERO));
         } else if (message instanceof Heartbeat || message instanceof RequestVote) {
-            state.outbox.send(
-                    from,
-                    new HeartbeatReply(
-                            state.terms.current(),
-                            0,
-                            0,
-                            state.health.stalledMillis(),
-                            state.env.options().electionPriority()));
+            state.outbox.send(from, state.heartbeatReply(0, 0));
         } else if (message instanceof InstallSnapshot offer) {
             state.outbox.send(
                     from,

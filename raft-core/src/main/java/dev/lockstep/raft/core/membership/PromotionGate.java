@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * of {@code promote}, whose call would fail at its deadline, can end the wait.
  *
  * <p>A new replica asks for its comparison itself, so the leader normally only reads the result. A
- * learner reports priority 0 until it is cleared, so one with a higher priority was cleared by an
- * earlier leader, needs no comparison, or predates 0.6. The leader starts a comparison for any
- * other learner that does not ask.
+ * learner that {@linkplain Progress#saysCleared says that it is cleared} was cleared by an earlier
+ * leader, needs no comparison, or predates 0.6. The leader starts a comparison for any other
+ * learner that does not ask.
  *
  * <p>Time is counted in heartbeats, so that pauses and quiescence do not end a wait.
  */
@@ -179,11 +179,11 @@ final class PromotionGate {
     }
 
     void onHeartbeatReply() {
-        if (evidence.saysCleared && learner.priority() == 0) {
+        if (evidence.saysCleared && !learner.saysCleared()) {
             onConnected(); // the replica was reopened, or has found a difference
         }
         // Version 0.6 lowers its priority only once it has received a command.
-        evidence.saysCleared = learner.priority() > 0 && catchUp.hasReachedLog();
+        evidence.saysCleared = learner.saysCleared() && catchUp.hasReachedLog();
     }
 
     /** Discards the evidence, because the learner may have restarted on another release. */

@@ -331,6 +331,14 @@ public final class Progress {
         return priority;
     }
 
+    /**
+     * Returns whether a learner has reported that it needs no comparison. It reports priority 0
+     * until then, and also afterwards if that is its configured priority.
+     */
+    public boolean saysCleared() {
+        return priority > 0;
+    }
+
     /** Compares possible leaders by priority, then by match index. */
     public boolean isBetterThan(Progress other) {
         return priority != other.priority ? priority > other.priority : match > other.match;

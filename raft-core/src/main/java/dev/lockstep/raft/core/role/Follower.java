@@ -10,7 +10,6 @@ import dev.lockstep.raft.core.state.Abstention;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.Heartbeat;
-import dev.lockstep.raft.message.HeartbeatReply;
 import dev.lockstep.raft.message.InstallPosition;
 import dev.lockstep.raft.message.InstallSnapshot;
 import dev.lockstep.raft.message.Message;
@@ -19,7 +18,6 @@ import dev.lockstep.raft.message.RequestReadIndex;
 import dev.lockstep.raft.message.RequestSleep;
 import dev.lockstep.raft.message.Resignation;
 import dev.lockstep.raft.message.SleepReply;
-import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.message.StateVerdict;
 import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.model.Fault;
@@ -376,27 +374,8 @@ public final class Follower extends RoleState {
         appends.commitTo(heartbeat.commit());
         // A promise would keep a witness from voting for the site to which its leader yields.
         boolean freed = heartbeat.cutOff() && state.env.self().isWitness();
-        state.outbox.send(
-                from,
-                new HeartbeatReply(
-                        state.terms.current(),
-                        heartbeat.round(),
-                        freed ? 0 : state.promises.give(),
-                        state.health.reportedStallMillis(),
-                        priority()));
-    }
-
-    /**
-     * Neither priority nor balancing may choose a replica whose state may be found to differ. A
-     * learner's priority only tells the leader that its promotion need not wait for a comparison.
-     */
-    private int priority() {
-        Standing standing = state.health.standing();
-        boolean isInDoubt = standing == Standing.PENDING && state.log.commands().hasSeen();
-        boolean isUnclearedLearner =
-                standing != Standing.CLEARED
-                        && !state.configurations.membership().isVoter(state.env.self());
-        return isInDoubt || isUnclearedLearner ? 0 : state.env.options().electionPriority();
+        long promiseNanos = freed ? 0 : state.promises.give();
+        state.outbox.send(from, state.heartbeatReply(heartbeat.round(), promiseNanos));
     }
 
     // ---- quiescence ----

@@ -31,6 +31,8 @@ import dev.lockstep.raft.core.state.KnownLeader;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.RoleTransitions;
 import dev.lockstep.raft.core.state.TermState;
+import dev.lockstep.raft.message.HeartbeatReply;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.RecoveredReplica;
@@ -138,6 +140,24 @@ public final class RaftState {
         if (corrupt.exist()) {
             repair = newRepair();
         }
+    }
+
+    /** Creates a heartbeat reply, from which a leader also reads a learner's standing. */
+    public HeartbeatReply heartbeatReply(long round, long promiseNanos) {
+        return new HeartbeatReply(
+                terms.current(), round, promiseNanos, health.reportedStallMillis(), priority());
+    }
+
+    /**
+     * Neither priority nor balancing may choose a replica whose state may be found to differ. A
+     * learner's priority only tells the leader that its promotion need not wait for a comparison.
+     */
+    private int priority() {
+        Standing standing = health.standing();
+        boolean isInDoubt = standing == Standing.PENDING && log.commands().hasSeen();
+        boolean isUnclearedLearner =
+                standing != Standing.CLEARED && !configurations.membership().isVoter(env.self());
+        return isInDoubt || isUnclearedLearner ? 0 : env.options().electionPriority();
     }
 
     /** Makes this empty replica start from a peer's snapshot, instead of the first entry. */
