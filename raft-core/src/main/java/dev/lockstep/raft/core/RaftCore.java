@@ -661,6 +661,11 @@ public final class RaftCore {
         state.health.mayHaveHash(false);
     }
 
+    /** Records that the state machine's hash throws, so that no leader compares this learner. */
+    public void hashThrew() {
+        state.health.hashThrew();
+    }
+
     /** Returns the learners that this replica would not promote now, if it leads. */
     public Map<NodeId, PromotionWait> promotionWaits() {
         Leader leader = activeLeader();

@@ -151,12 +151,15 @@ public final class RaftState {
     /**
      * Neither priority nor balancing may choose a replica whose state may be found to differ. A
      * learner's priority only tells the leader that its promotion need not wait for a comparison.
+     * If its hash throws, a comparison would show nothing, and halt voters before 0.8.
      */
     private int priority() {
         Standing standing = health.standing();
         boolean isInDoubt = standing == Standing.PENDING && log.commands().hasSeen();
         boolean isUnclearedLearner =
-                standing != Standing.CLEARED && !configurations.membership().isVoter(env.self());
+                standing != Standing.CLEARED
+                        && !health.hashThrows()
+                        && !configurations.membership().isVoter(env.self());
         return isInDoubt || isUnclearedLearner ? 0 : env.options().electionPriority();
     }
 

@@ -36,6 +36,7 @@ public final class Health {
     private Standing standing = Standing.CLEARED;
     private long openedIndex;
     private boolean mayHaveHash;
+    private boolean hashThrows;
 
     public final TransferBackoff transfers;
     public final DiskMonitor disk;
@@ -102,6 +103,15 @@ public final class Health {
 
     public void mayHaveHash(boolean now) {
         mayHaveHash = now;
+    }
+
+    /** Returns whether the state machine's hash threw when the replica opened. */
+    public boolean hashThrows() {
+        return hashThrows;
+    }
+
+    public void hashThrew() {
+        hashThrows = true;
     }
 
     /** Returns the index at which the replica opened, or 0 without an opening comparison. */

@@ -127,6 +127,7 @@ public final class ReplicaComparison {
                 made.settle(NO_HASH);
             }
         } else if (offer == Applier.HashOffer.THROWS) {
+            core.hashThrew();
             made.notCompared(OpeningComparison.THROWS);
         } else if (opening != null && isRunning()) {
             if (core.ownStanding() == Standing.PENDING) {

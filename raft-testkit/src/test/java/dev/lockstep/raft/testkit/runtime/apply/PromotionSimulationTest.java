@@ -291,6 +291,19 @@ class PromotionSimulationTest {
         assertThat(cluster.nodes()).allMatch(node -> group.on(node).status().fault() == null);
     }
 
+    /** A voter before 0.8 would halt at that comparison. */
+    @Test
+    void learnerWhoseHashThrowsCausesNoComparison() {
+        hash = Hash.PLAIN;
+        start(3, 1);
+        hash = Hash.PLAIN_THROWS;
+        plainHashes = 0;
+
+        assertThat(votesWithin(addVoter(), PROMPT_MILLIS)).isTrue();
+
+        assertThat(plainHashes).as("only the learner's").isEqualTo(1);
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"0s", "3s"})
     void readReplicaIsComparedAgainOnlyForACallerThatPollsItsWait(String sleepAfter) {
