@@ -1,0 +1,250 @@
+package dev.lockstep.raft.core;
+
+import static dev.lockstep.raft.core.CoreProbe.ELECTION_NANOS;
+import static dev.lockstep.raft.core.CoreProbe.HEARTBEAT_NANOS;
+import static dev.lockstep.raft.core.CoreProbe.id;
+import static dev.lockstep.raft.model.PromotionWait.CATCHING_UP;
+import static dev.lockstep.raft.model.PromotionWait.COMPARING;
+import static dev.lockstep.raft.model.PromotionWait.DIFFERS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.state.Health;
+import dev.lockstep.raft.message.AppendAccepted;
+import dev.lockstep.raft.message.Heartbeat;
+import dev.lockstep.raft.message.HeartbeatReply;
+import dev.lockstep.raft.message.Standing;
+import dev.lockstep.raft.message.StateReport;
+import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.HardState;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.PromotionWait;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.StateHash;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Each way through the leader's decision on a learner's vote. */
+class PromotionTest {
+    private static final long TERM = 2;
+    private static final int HEARTBEATS_PER_TIMEOUT = (int) (ELECTION_NANOS / HEARTBEAT_NANOS);
+    private static final RaftOptions OPTIONS = RaftOptions.defaults();
+
+    private CoreProbe leader;
+    private ReplicaId learner;
+
+    // What the learner's replies say.
+    private int priority;
+    private long stalledMillis;
+
+    private static Membership members(ReplicaId learner) {
+        return new Membership(CoreProbe.members(3), List.of(), List.of(learner));
+    }
+
+    /** Starts a leader whose learner has the log, and which a caller wants to promote. */
+    private void start(RaftOptions options, ReplicaId replica) {
+        learner = replica;
+        leader = CoreProbe.leader(options, members(learner), TERM, 1);
+        leader.core.openWith(Standing.CLEARED);
+        assertThat(waitOfLearner()).isEqualTo(CATCHING_UP);
+        heartbeats(5);
+        leader.event(new Event.CompareLearners());
+    }
+
+    private void start() {
+        start(OPTIONS, id(4));
+    }
+
+    private void heartbeats(int count) {
+        for (int i = 0; i < count; i++) {
+            leader.passTime(HEARTBEAT_NANOS);
+            leader.syncAll();
+            long last = leader.core.last().index();
+            for (int voter = 2; voter <= 3; voter++) {
+                leader.receive(voter, new HeartbeatReply(TERM, 0));
+                leader.receive(voter, new AppendAccepted(TERM, last));
+            }
+            leader.receive(learner, new AppendAccepted(TERM, last));
+            leader.receive(learner, new HeartbeatReply(TERM, 0, 0, stalledMillis, priority));
+            leader.sent();
+            leader.effects();
+        }
+    }
+
+    private void timeouts(int count) {
+        heartbeats(count * HEARTBEATS_PER_TIMEOUT);
+    }
+
+    private PromotionWait waitOfLearner() {
+        return leader.core.promotionWaits().get(learner.node());
+    }
+
+    private StateHash hash(long machine) {
+        return new StateHash(leader.core.last().index(), 11, 22, true, machine);
+    }
+
+    private void report(ReplicaId from, StateHash hash) {
+        leader.receive(from, new StateReport(TERM, hash));
+    }
+
+    private void compare(long learnersHash) {
+        leader.event(new Event.Hashed(hash(1)));
+        report(id(2), hash(1));
+        report(learner, hash(learnersHash));
+    }
+
+    /** Returns the refusal of a {@code promote} step, or null. */
+    private String promote(boolean skipsComparison) {
+        var change = MembershipChange.builder().promote(learner.node().value()).build();
+        leader.event(new Event.ChangeMembership(1, change, skipsComparison));
+        var refusals = leader.effects(Effect.ChangeRefused.class);
+        return refusals.isEmpty() ? null : refusals.get(0).reason();
+    }
+
+    @Test
+    void learnerWaitsUntilItsHashAgrees() {
+        start();
+        assertThat(waitOfLearner()).isEqualTo(COMPARING);
+
+        compare(1);
+
+        assertThat(promote(false)).isNull();
+    }
+
+    @Test
+    void learnerThatSaysItIsClearedIsExempt() {
+        priority = 100;
+        start();
+
+        assertThat(waitOfLearner()).isNull();
+    }
+
+    @Test
+    void learnerThatHasAskedIsNotExempt() {
+        priority = 100;
+        start();
+
+        leader.core.standing(learner, 1);
+
+        assertThat(waitOfLearner()).isEqualTo(COMPARING);
+    }
+
+    @Test
+    void witnessIsNotCompared() {
+        start(OPTIONS, CoreProbe.witness(4));
+
+        assertThat(waitOfLearner()).isNull();
+    }
+
+    @Test
+    void groupWithoutAHashIsNotCompared() {
+        start();
+
+        leader.core.hasNoHash();
+
+        assertThat(waitOfLearner()).isNull();
+    }
+
+    @Test
+    void fullDiskEndsTheWaitAfterSixteenTimeouts() {
+        start();
+        leader.core.state.disk.storeFull(true);
+
+        timeouts(15);
+        assertThat(waitOfLearner()).isEqualTo(COMPARING);
+        timeouts(2);
+        assertThat(waitOfLearner()).isNull();
+    }
+
+    @Test
+    void silentVoterEndsTheWaitAfterSixtyTimeouts() {
+        start();
+        leader.event(new Event.Hashed(hash(1)));
+        report(learner, hash(0).withScheme(7, 7)); // only another voter could have that scheme
+
+        timeouts(59);
+        assertThat(waitOfLearner()).isEqualTo(COMPARING);
+        timeouts(2);
+        assertThat(waitOfLearner()).isNull();
+    }
+
+    @Test
+    void hashThatNeverArrivesEndsTheWaitAfterSixHundredTimeouts() {
+        start();
+
+        timeouts(599);
+        assertThat(waitOfLearner()).isEqualTo(COMPARING);
+        timeouts(2);
+        assertThat(waitOfLearner()).isNull();
+    }
+
+    @Test
+    void requesterAtItsDeadlineSkipsTheComparison() {
+        start();
+
+        assertThat(promote(false)).contains("waits for its state to be compared with the voters'");
+        assertThat(promote(true)).isNull();
+    }
+
+    @Test
+    void learnerWhoseHashDiffersIsNeverPromoted() {
+        start();
+
+        compare(2);
+        timeouts(601);
+
+        assertThat(waitOfLearner()).isEqualTo(DIFFERS);
+        assertThat(promote(true)).contains("differs");
+    }
+
+    @Test
+    void learnerThatSaysItDiffersIsNotPromoted() {
+        priority = 100;
+        stalledMillis = Health.DIFFERS_MILLIS;
+        start();
+
+        assertThat(waitOfLearner()).isEqualTo(DIFFERS);
+    }
+
+    @Test
+    void reconnectedLearnerIsComparedAgain() {
+        start();
+        compare(1);
+
+        leader.event(new Event.Connected(learner.node()));
+
+        assertThat(waitOfLearner()).isEqualTo(COMPARING);
+    }
+
+    @Test
+    void reconnectedLearnerThatHasDifferedCannotSkipItsComparison() {
+        start();
+        compare(2);
+
+        leader.event(new Event.Connected(learner.node()));
+
+        assertThat(waitOfLearner()).isEqualTo(COMPARING);
+        assertThat(promote(true)).isNotNull();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PENDING", "DIFFERS"})
+    void replyToAHeartbeatOfAnEarlierTermDoesNotClearTheLearner(Standing standing) {
+        start();
+        Founding founding = new Founding(new UUID(1, 1), members(learner), true);
+        SimDisk disk = new SimDisk(founding, new HardState(TERM, null), CoreProbe.log(1));
+        CoreProbe replica = CoreProbe.recover(learner, disk, CoreProbe.nodes(3));
+        replica.core.openWith(standing);
+
+        replica.receive(1, new Heartbeat(TERM - 1, 0, 0));
+        leader.receive(learner, replica.sentTo(1, HeartbeatReply.class).get(0));
+
+        assertThat(waitOfLearner()).isEqualTo(standing == Standing.PENDING ? COMPARING : DIFFERS);
+    }
+}
