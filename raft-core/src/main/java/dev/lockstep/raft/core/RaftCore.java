@@ -672,10 +672,13 @@ public final class RaftCore {
         return leader != null ? leader.promotionWaits() : Collections.emptyMap();
     }
 
-    /** Returns what the comparisons after an index say about a replica. Only a leader knows. */
-    public Standing standing(ReplicaId replica, long afterIndex) {
+    /**
+     * Records that a replica asks for its standing, and returns what the comparisons after an index
+     * say about it. Only a leader knows.
+     */
+    public Standing requestStanding(ReplicaId replica, long afterIndex) {
         Leader leader = activeLeader();
-        return leader != null ? leader.standing(replica, afterIndex) : Standing.PENDING;
+        return leader != null ? leader.requestStanding(replica, afterIndex) : Standing.PENDING;
     }
 
     /** Returns whether this leader's latest comparison lacked parts that have proved necessary. */

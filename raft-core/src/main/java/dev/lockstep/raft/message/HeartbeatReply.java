@@ -9,7 +9,8 @@ package dev.lockstep.raft.message;
  *     itself, except in a leadership transfer; 0 for no lease promise
  * @param stalledMillis how long the sender's disk or state machine has been stalled or behind in
  *     applying (at least an election timeout while it restores or catches up), or 0
- * @param priority the sender's election priority, from 0 to 100
+ * @param priority the sender's election priority, from 0 to 100. A learner reports 0 while its
+ *     promotion must wait for a comparison of its state
  */
 public record HeartbeatReply(
         long term, long round, long promiseNanos, long stalledMillis, int priority)

@@ -10,7 +10,6 @@ public enum PromotionWait {
     CATCHING_UP("has not caught up with the log"),
 
     /** The learner has the log, and its state is being restored or compared. */
-    // A requester finds this text in its leader's refusal, so it must stay the same.
     COMPARING("waits for its state to be compared with the voters'"),
 
     /** The learner's state differs from the voters'. Waiting does not end this. */

@@ -130,7 +130,7 @@ class PromotionTest {
         priority = 100;
         start();
 
-        leader.core.standing(learner, 1);
+        leader.core.requestStanding(learner, 1);
 
         assertThat(waitOfLearner()).isEqualTo(COMPARING);
     }

@@ -151,9 +151,11 @@ public sealed interface Event {
     /**
      * A client requests a membership change, which only a leader accepts.
      *
-     * @param isOverdue whether the requester cannot wait any longer for a learner's comparison
+     * @param skipsComparison whether the requester cannot wait any longer for a learner's
+     *     comparison
      */
-    record ChangeMembership(long id, MembershipChange change, boolean isOverdue) implements Event {
+    record ChangeMembership(long id, MembershipChange change, boolean skipsComparison)
+            implements Event {
         public ChangeMembership(long id, MembershipChange change) {
             this(id, change, false);
         }

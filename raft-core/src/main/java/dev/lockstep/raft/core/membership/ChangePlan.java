@@ -127,15 +127,18 @@ final class ChangePlan {
         }
         PromotionWait wait = waits.apply(member);
         if (wait != null) {
-            String advice =
-                    switch (wait) {
+            return "learner "
+                    + member
+                    + switch (wait) {
                         case CATCHING_UP ->
-                                " and would delay commits as a voter; add it as a voter instead, and"
-                                        + " it is promoted once it has caught up";
-                        case COMPARING -> "; try again, or add it as a voter, which waits for that";
-                        case DIFFERS -> "";
+                                " has not caught up with the log and would delay commits as a voter;"
+                                        + " add it as a voter instead, and it is promoted once it has"
+                                        + " caught up";
+                        case COMPARING ->
+                                ChangeRefusal.COMPARING.text
+                                        + "; try again, or add it as a voter, which waits for that";
+                        case DIFFERS -> " " + wait.description();
                     };
-            return "learner " + member + " " + wait.description() + advice;
         }
         promote(member);
         return null;
@@ -211,7 +214,7 @@ final class ChangePlan {
     private String isMember(ReplicaId member) {
         ReplicaId other = known.apply(member.node());
         return other == null
-                ? member + Reconfiguration.ALREADY_MEMBER
+                ? member + ChangeRefusal.ALREADY_MEMBER.text
                 : member.node()
                         + " is a member as "
                         + member

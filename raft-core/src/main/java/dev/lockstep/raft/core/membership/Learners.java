@@ -48,17 +48,24 @@ public final class Learners {
         return gate == null ? PromotionWait.CATCHING_UP : gate.reasonToWait();
     }
 
-    /** Returns the same as {@link #reasonToWait}, for a learner that is to be promoted. */
-    @Nullable PromotionWait request(ReplicaId learner) {
+    /**
+     * Returns the same as {@link #reasonToWait}, for a learner that is to be promoted.
+     *
+     * @param skipsComparison whether the requester cannot wait any longer for a comparison. It
+     *     still waits for a learner that has shown a difference
+     */
+    @Nullable PromotionWait request(ReplicaId learner, boolean skipsComparison) {
         tell(learner, PromotionGate::onWanted);
-        return reasonToWait(learner);
+        PromotionWait reason = reasonToWait(learner);
+        return skipsComparison && reason == PromotionWait.COMPARING && !hasDiffered(learner)
+                ? null
+                : reason;
     }
 
-    /** Returns the same, for a requester that cannot wait any longer for a comparison. */
-    @Nullable PromotionWait requestOverdue(ReplicaId learner) {
-        PromotionWait reason = request(learner);
+    /** Returns whether any process of the learner has differed since it last agreed. */
+    boolean hasDiffered(ReplicaId learner) {
         PromotionGate gate = gateOf(learner);
-        return gate != null && gate.maySkipComparison() ? null : reason;
+        return gate != null && gate.hasDiffered();
     }
 
     /** Makes the gates that wait for a comparison start one, unless their learners ask for it. */

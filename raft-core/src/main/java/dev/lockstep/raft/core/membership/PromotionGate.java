@@ -93,11 +93,8 @@ final class PromotionGate {
                 : null;
     }
 
-    /**
-     * Returns whether only the comparison delays the promotion, and none has shown a difference.
-     */
-    boolean maySkipComparison() {
-        return !hasDiffered && reasonToWait() == PromotionWait.COMPARING;
+    boolean hasDiffered() {
+        return hasDiffered;
     }
 
     private Standing standingSoFar() {

@@ -40,9 +40,6 @@ import org.jspecify.annotations.Nullable;
  * leader's entry, the earlier leader cannot be elected again.
  */
 public final class Reconfiguration {
-    /** The end of the reason for refusing to add a replica that is a member. */
-    public static final String ALREADY_MEMBER = " is already a member";
-
     /** What a membership change needs from the leader. */
     public interface Leadership {
         /** Appends an entry in the leader's term. */
@@ -114,14 +111,15 @@ public final class Reconfiguration {
     }
 
     /** Starts or refuses a requested change. */
-    public void change(long id, MembershipChange change, boolean isOverdue) {
+    public void change(long id, MembershipChange change, boolean skipsComparison) {
         String busy = busy();
         if (busy != null) {
             ReplicaId leaving = joinsWhileBeingRemoved(change);
             outbox.add(
                     leaving == null
                             ? new Effect.ChangeRefused(id, busy, true)
-                            : new Effect.ChangeRefused(id, leaving + ALREADY_MEMBER, false));
+                            : new Effect.ChangeRefused(
+                                    id, leaving + ChangeRefusal.ALREADY_MEMBER.text, false));
             return;
         }
         completeRequest(); // the previous change may have committed since the last drain
@@ -131,7 +129,7 @@ public final class Reconfiguration {
                         current.membership(),
                         node -> recentNonMember(node, current.membership()),
                         node -> nonMembers.on(node, current.membership()),
-                        isOverdue ? learners::requestOverdue : learners::request);
+                        learner -> learners.request(learner, skipsComparison));
         String refusal = begin(id, change, plan);
         if (refusal != null) {
             outbox.add(
@@ -313,10 +311,10 @@ public final class Reconfiguration {
         if (current.joining().isEmpty()) {
             return;
         }
-        ChangePlan plan = new ChangePlan(current, node -> null, node -> null, learners::request);
+        ChangePlan plan = new ChangePlan(current, node -> null, node -> null, learner -> null);
         boolean any = false;
         for (ReplicaId joiner : current.joining()) {
-            if (learners.request(joiner) == null && plan.mayVote(joiner)) {
+            if (learners.request(joiner, false) == null && plan.mayVote(joiner)) {
                 plan.promote(joiner);
                 any = true;
             }

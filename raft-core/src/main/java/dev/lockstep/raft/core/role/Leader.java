@@ -437,7 +437,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     @Override
     public void onChangeMembership(Event.ChangeMembership request) {
         if (!quiescence.postpones(request)) {
-            reconfiguration.change(request.id(), request.change(), request.isOverdue());
+            reconfiguration.change(request.id(), request.change(), request.skipsComparison());
         }
     }
 
@@ -603,7 +603,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     }
 
     /** Returns what the comparisons after an index say about a replica that has just opened. */
-    public Standing standing(ReplicaId replica, long afterIndex) {
+    public Standing requestStanding(ReplicaId replica, long afterIndex) {
         reconfiguration.learners.onAsked(replica, afterIndex);
         Standing standing = comparison().standing(replica, afterIndex);
         return standing == Standing.PENDING && !canCompare() ? Standing.UNCOMPARED : standing;

@@ -130,14 +130,15 @@ public final class AdminCoordinator {
      * Starts a membership change for a local caller.
      *
      * @param untilNanos the deadline for completing the waiter
-     * @param maySkipComparison whether a learner is promoted without its comparison if the call
-     *     would otherwise fail. Applications rely on that timeout; automatic changes are repeated
+     * @param skipsComparisonAtDeadline whether a learner is promoted without its comparison if the
+     *     call would otherwise fail. Applications rely on that timeout; automatic changes are
+     *     repeated
      * @param stopped the fault that halted the replica, or null if it is running
      */
     public void change(
             MembershipChange change,
             long untilNanos,
-            boolean maySkipComparison,
+            boolean skipsComparisonAtDeadline,
             Waiter<Configuration> waiter,
             @Nullable Fault stopped) {
         long id = replica.nextId();
@@ -146,10 +147,10 @@ public final class AdminCoordinator {
         long replyNanos = replica.options().proposalTimeout().toNanos() / REPLY_MARGIN_DIVISOR;
         long marginNanos = Math.min(replica.options().electionTimeout().toNanos(), replyNanos);
         Pending added = changes().add(id, change, waiter, untilNanos - marginNanos);
-        if (maySkipComparison) {
+        if (skipsComparisonAtDeadline) {
             // Attempts are a heartbeat apart, and another margin is left for repeating the last.
             long pauseNanos = replica.options().heartbeatInterval().toNanos();
-            added.overdueAtNanos = added.retryUntilNanos - marginNanos - pauseNanos;
+            added.skipsComparisonAtNanos = added.retryUntilNanos - marginNanos - pauseNanos;
         }
         if (stopped != null) {
             changes().refused(id, "this replica has stopped: " + stopped);
@@ -157,7 +158,10 @@ public final class AdminCoordinator {
         }
         PendingRequests pending = replica.pending();
         PeerRequest.Leadership probe = PeerRequestFormat.leadership(id);
-        List<PeerRequest.Change> forms = List.of(added.request, added.request.awaitingComparison());
+        List<PeerRequest.Change> forms =
+                List.of(
+                        new PeerRequest.Change(id, change, true),
+                        new PeerRequest.Change(id, change, false));
         pending.expect(probe, (from, term) -> onLeadership(id, from, term));
         for (PeerRequest.Change form : forms) {
             pending.expect(
@@ -184,13 +188,13 @@ public final class AdminCoordinator {
      * that only one replica is responsible for it when the leader changes.
      *
      * @param ticket the requester and its request ID
-     * @param awaitsComparison whether the requester has time left for a learner's comparison
+     * @param skipsComparison whether the requester has no time left for a learner's comparison
      */
     public void changeFor(
             Ticket ticket,
             ReplyCompletion requester,
             MembershipChange change,
-            boolean awaitsComparison) {
+            boolean skipsComparison) {
         long id = replica.nextId();
         if (requests().requested.isKnown(ticket, requester)) {
             return;
@@ -200,7 +204,8 @@ public final class AdminCoordinator {
             return;
         }
         Waiter<Configuration> waiter = requests().requested.add(ticket, id, requester);
-        changes().add(id, change, waiter, loop.clock().nanoTime()).isOverdue = !awaitsComparison;
+        changes().add(id, change, waiter, loop.clock().nanoTime()).skipsComparison =
+                skipsComparison;
         long timeoutNanos = replica.options().proposalTimeout().toNanos();
         submit(id, new HashSet<>(List.of(Objects.requireNonNull(ticket.origin()))));
         long limitNanos = timeoutNanos - timeoutNanos / REPLY_MARGIN_DIVISOR;
@@ -236,7 +241,7 @@ public final class AdminCoordinator {
             return;
         }
         List<NodeId> silent = new ArrayList<>();
-        for (MembershipChange.Step step : pending.request.change().steps()) {
+        for (MembershipChange.Step step : pending.change.steps()) {
             ReplicaId newcomer = newcomer(step);
             if (newcomer != null && !running.contains(newcomer)) {
                 silent.add(step.node());
@@ -244,8 +249,7 @@ public final class AdminCoordinator {
         }
         if (silent.isEmpty()) {
             pending.local = true;
-            replica.step(
-                    new Event.ChangeMembership(id, pending.request.change(), pending.isOverdue));
+            replica.step(new Event.ChangeMembership(id, pending.change, pending.skipsComparison));
             return;
         }
         changes().postponed(id, "the new replica on " + silent + " has not responded");
@@ -343,7 +347,7 @@ public final class AdminCoordinator {
         boolean leads = reply.outcome() != ProposalReply.Outcome.NOT_LEADER;
         Pending pending = changes().get(id);
         if (!leads && pending != null && reply.id() != pending.nextRequest().id()) {
-            return; // it refuses an earlier attempt, and says nothing about the overdue one
+            return; // it refuses an earlier attempt, and says nothing about the one that skips
         }
         if (!changes().acceptReply(id, from, leads ? reply.term() : 0)) {
             return;
@@ -360,17 +364,17 @@ public final class AdminCoordinator {
     private void retry(long id, String reason) {
         changes().postponed(id, reason);
         Pending pending = changes().get(id);
-        if (pending == null || !pending.becomesOverdue(loop.clock().nanoTime())) {
+        if (pending == null || !pending.mustSkipComparison(loop.clock().nanoTime())) {
             requestLater(id);
             return;
         }
-        pending.isOverdue = true;
+        pending.skipsComparison = true;
         LOG.warn(
                 "{}: the change {} no longer waits for the learner's comparison, because the call would"
                         + " time out. Keep the other replicas until that one is ready. To wait"
                         + " for the comparison, use addVoter and awaitVoter",
                 replica.group(),
-                pending.request.change().steps());
+                pending.change.steps());
         unlessSuperseded(id, Duration.ZERO, same -> request(id));
     }
 

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.admin;
 
+import dev.lockstep.raft.core.membership.ChangeRefusal;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Membership;
@@ -7,7 +8,6 @@ import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.MembershipFormat;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
-import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.peer.PeerRequest;
@@ -26,7 +26,8 @@ final class PendingChanges {
     private long completedIndex;
 
     static final class Pending {
-        final PeerRequest.Change request;
+        final long id;
+        final MembershipChange change;
         final Waiter<Configuration> waiter;
 
         final long retryUntilNanos;
@@ -53,16 +54,21 @@ final class PendingChanges {
         String refusal = "no leader could be reached among this host's peers";
 
         /** Whether the requester cannot wait any longer for a learner's comparison. */
-        boolean isOverdue;
+        boolean skipsComparison;
 
-        /** When a wait for a comparison makes the change overdue, or null for never. */
-        @Nullable Long overdueAtNanos;
+        /** When the requester stops waiting for a comparison, or null for never. */
+        @Nullable Long skipsComparisonAtNanos;
 
         /** The number of the latest attempt, which supersedes the earlier ones. */
         int attempts;
 
-        Pending(PeerRequest.Change request, Waiter<Configuration> waiter, long retryUntilNanos) {
-            this.request = request;
+        Pending(
+                long id,
+                MembershipChange change,
+                Waiter<Configuration> waiter,
+                long retryUntilNanos) {
+            this.id = id;
+            this.change = change;
             this.waiter = waiter;
             this.retryUntilNanos = retryUntilNanos;
         }
@@ -76,18 +82,18 @@ final class PendingChanges {
         /** Returns the request to send to a leader now. */
         PeerRequest.Change nextRequest() {
             boolean promotes =
-                    request.change().steps().stream()
+                    change.steps().stream()
                             .anyMatch(step -> step.action() == MembershipChange.Action.PROMOTE);
-            return promotes && !isOverdue ? request.awaitingComparison() : request;
+            return new PeerRequest.Change(id, change, skipsComparison || !promotes);
         }
 
         /** Returns whether a comparison delayed the last attempt, and must not delay the next. */
-        boolean becomesOverdue(long nowNanos) {
-            return !isOverdue
-                    && overdueAtNanos != null
-                    && nowNanos - overdueAtNanos >= 0
+        boolean mustSkipComparison(long nowNanos) {
+            return !skipsComparison
+                    && skipsComparisonAtNanos != null
+                    && nowNanos - skipsComparisonAtNanos >= 0
                     && !waiter.future().isDone()
-                    && refusal.contains(PromotionWait.COMPARING.description());
+                    && ChangeRefusal.of(refusal) == ChangeRefusal.COMPARING;
         }
 
         boolean mayRetry(long nowNanos) {
@@ -105,7 +111,7 @@ final class PendingChanges {
 
     Pending add(
             long id, MembershipChange change, Waiter<Configuration> waiter, long retryUntilNanos) {
-        Pending pending = new Pending(new PeerRequest.Change(id, change), waiter, retryUntilNanos);
+        Pending pending = new Pending(id, change, waiter, retryUntilNanos);
         waiting.put(id, pending);
         return pending;
     }
@@ -123,7 +129,7 @@ final class PendingChanges {
     List<Long> retryable(long nowNanos) {
         return waiting.values().stream()
                 .filter(each -> !each.isInFlight() && each.mayRetry(nowNanos))
-                .map(each -> each.request.id())
+                .map(each -> each.id)
                 .toList();
     }
 
@@ -226,7 +232,7 @@ final class PendingChanges {
     List<Long> heldBy(@Nullable ReplicaId leader) {
         return waiting.values().stream()
                 .filter(each -> leader == null ? each.local : leader.equals(each.awaited))
-                .map(each -> each.request.id())
+                .map(each -> each.id)
                 .toList();
     }
 

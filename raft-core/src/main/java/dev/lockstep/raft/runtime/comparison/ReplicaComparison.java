@@ -269,7 +269,7 @@ public final class ReplicaComparison {
 
     /** Returns a replica's standing with this leader, and starts the comparison that it needs. */
     public Standing standingOf(ReplicaId replica, PeerRequest.Comparison request) {
-        Standing standing = core.standing(replica, request.afterIndex());
+        Standing standing = core.requestStanding(replica, request.afterIndex());
         if (standing == Standing.PENDING) {
             boolean hasParts = hashing(StateHashing::mayHaveParts);
             long lastIndex = core.lastIndex();

@@ -195,13 +195,13 @@ public final class OperatorHandle {
 
     /** Does the same, and says whether a promotion may skip a comparison to meet its deadline. */
     public CompletableFuture<Configuration> changeMembers(
-            MembershipChange change, boolean maySkipComparison) {
+            MembershipChange change, boolean skipsComparisonAtDeadline) {
         long untilNanos = group.deadlineNanos();
         return submit(
                 quorumCall(),
                 true,
                 (open, waiter) ->
-                        open.admin().change(change, untilNanos, maySkipComparison, waiter));
+                        open.admin().change(change, untilNanos, skipsComparisonAtDeadline, waiter));
     }
 
     private <T> PendingCall<T> newCall() {

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.opening;
 
-import dev.lockstep.raft.core.membership.Reconfiguration;
+import dev.lockstep.raft.core.membership.ChangeRefusal;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
@@ -59,7 +59,8 @@ final class GroupJoiner {
     /** After a restart the request fails, because the replica is already a member. */
     private void onOutcome(@Nullable Throwable cause, long retryNanos) {
         if (cause == null
-                || String.valueOf(cause.getMessage()).endsWith(Reconfiguration.ALREADY_MEMBER)
+                || ChangeRefusal.of(String.valueOf(cause.getMessage()))
+                        == ChangeRefusal.ALREADY_MEMBER
                 || isFinished(group.view(), node)
                 || group.context().refusal() != null) {
             return;

@@ -33,23 +33,17 @@ public sealed interface PeerRequest<R> {
     /** Asks replicas whether they lead, and in which term. Repeated while a change waits. */
     record Leadership(long id) implements PeerRequest<Long> {}
 
-    /** Asks the leader to change the membership. Repeated until the outcome counts as unknown. */
-    record Change(long id, MembershipChange change) implements PeerRequest<ProposalReply> {
-        /**
-         * Returns a copy whose promotions wait for a comparison. The ID's sign bit says so, because
-         * a released transport would drop another field or message, and older leaders just echo it.
-         */
-        public Change awaitingComparison() {
-            return new Change(id | Long.MIN_VALUE, change);
-        }
-
-        public boolean awaitsComparison() {
-            return id < 0;
-        }
-
-        /** Returns the ID that all attempts of the change share. */
-        public long changeId() {
-            return id & Long.MAX_VALUE;
+    /**
+     * Asks the leader to change the membership. Repeated until the outcome counts as unknown.
+     *
+     * @param changeId the number that all attempts of the change share
+     * @param skipsComparison whether the requester cannot wait for a learner's comparison
+     */
+    record Change(long changeId, MembershipChange change, boolean skipsComparison)
+            implements PeerRequest<ProposalReply> {
+        @Override
+        public long id() {
+            return PeerRequestFormat.idOf(this);
         }
     }
 

@@ -51,6 +51,24 @@ public final class PeerRequestFormat {
         return new PeerRequest.Leadership(~changeId);
     }
 
+    /**
+     * Returns a change's ID, whose sign bit says that a promotion waits for its comparison. A
+     * released transport would drop another field or message, and older leaders just echo the bit.
+     */
+    static long idOf(PeerRequest.Change request) {
+        return request.skipsComparison() ? request.changeId() : request.changeId() | Long.MIN_VALUE;
+    }
+
+    private static PeerRequest.Change change(RequestChange message) {
+        return new PeerRequest.Change(
+                message.id() & Long.MAX_VALUE, message.change(), message.id() >= 0);
+    }
+
+    /** Returns whether a reply may be for a proposal, whose IDs are never negative. */
+    static boolean mayBeProposal(long id) {
+        return id >= 0;
+    }
+
     public static PeerRequest.Removal removal(long unusedId) {
         return new PeerRequest.Removal(~unusedId);
     }
@@ -107,7 +125,7 @@ public final class PeerRequestFormat {
         } else if (message instanceof CountCopies count) {
             to.handle(from, new PeerRequest.CopyCount(count.id(), count.index()));
         } else if (message instanceof RequestChange change) {
-            to.handle(from, new PeerRequest.Change(change.id(), change.change()));
+            to.handle(from, change(change));
         } else if (message instanceof CheckCommands check && check.commands().isEmpty()) {
             to.handle(from, new PeerRequest.NextTimer(check.id()));
         } else if (message instanceof CheckCommands check) {

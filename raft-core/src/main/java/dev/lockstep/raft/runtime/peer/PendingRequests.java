@@ -85,7 +85,7 @@ public final class PendingRequests {
     public boolean deliver(ReplicaId from, long id, Message reply) {
         return reply instanceof LogTimeReply
                 ? run(new Asked(from.node(), id), from, reply)
-                : run(id, from, reply) || id < 0;
+                : run(id, from, reply) || !PeerRequestFormat.mayBeProposal(id);
     }
 
     /** Returns whether a read's ID is from {@link #expectReadIndex}, and not a client's. */

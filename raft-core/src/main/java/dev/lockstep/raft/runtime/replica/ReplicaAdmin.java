@@ -119,10 +119,10 @@ public final class ReplicaAdmin implements AdminOwner {
     public void change(
             MembershipChange change,
             long untilNanos,
-            boolean maySkipComparison,
+            boolean skipsComparisonAtDeadline,
             Waiter<Configuration> waiter) {
         coordinator.change(
-                change, untilNanos, maySkipComparison, waiter, driver.announced().fault());
+                change, untilNanos, skipsComparisonAtDeadline, waiter, driver.announced().fault());
     }
 
     /** Obtains the leader's count of the other members that have persisted the index. */

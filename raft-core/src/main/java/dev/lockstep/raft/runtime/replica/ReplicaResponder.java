@@ -56,7 +56,7 @@ record ReplicaResponder(
                 new Ticket(from, request.changeId()),
                 reply,
                 request.change(),
-                request.awaitsComparison());
+                request.skipsComparison());
     }
 
     @Override

@@ -67,7 +67,8 @@ class PeerRequestBytesTest {
                         3L),
                 new Sample(PeerRequestFormat.removal(9), done(-10, 8, NOTICE.encode()), NOTICE),
                 new Sample(
-                        new PeerRequest.Change(9, MembershipChange.builder().remove("n2").build()),
+                        new PeerRequest.Change(
+                                9, MembershipChange.builder().remove("n2").build(), true),
                         CHANGED,
                         CHANGED),
                 new Sample(
@@ -132,8 +133,9 @@ class PeerRequestBytesTest {
 
     @Test
     void bothFormsOfAPromotionNameOneChange() {
-        var plain = new PeerRequest.Change(9, MembershipChange.builder().promote("n2").build());
-        PeerRequest.Change waiting = plain.awaitingComparison();
+        var plain =
+                new PeerRequest.Change(9, MembershipChange.builder().promote("n2").build(), true);
+        PeerRequest.Change waiting = new PeerRequest.Change(9, plain.change(), false);
 
         assertThat(waiting.id()).isEqualTo(0x8000_0000_0000_0009L);
         assertThat(List.of(plain.changeId(), waiting.changeId())).containsOnly(9L);
