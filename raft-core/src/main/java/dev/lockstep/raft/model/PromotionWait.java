@@ -10,7 +10,7 @@ public enum PromotionWait {
     CATCHING_UP("has not caught up with the log"),
 
     /** The learner has the log, and its state is being restored or compared. */
-    COMPARING("waits for its state to be compared with the voters'"),
+    COMPARING("is restoring, or waits for its state to be compared with the voters'"),
 
     /** The learner's state differs from the voters'. Waiting does not end this. */
     DIFFERS(

@@ -136,7 +136,8 @@ class PromotionTest {
     }
 
     @Test
-    void witnessIsNotCompared() {
+    void witnessIsNeitherComparedNorRestored() {
+        stalledMillis = 1_000;
         start(OPTIONS, CoreProbe.witness(4));
 
         assertThat(waitOfLearner()).isNull();
@@ -147,6 +148,60 @@ class PromotionTest {
         start();
 
         leader.core.hasNoHash();
+
+        assertThat(waitOfLearner()).isNull();
+    }
+
+    @Test
+    void restoringLearnerWithoutAHashWaitsUntilItsStallEnds() {
+        stalledMillis = 1_000;
+        start();
+        leader.core.hasNoHash();
+        timeouts(700);
+        assertThat(waitOfLearner()).isEqualTo(COMPARING);
+
+        stalledMillis = 0;
+        heartbeats(1);
+
+        assertThat(waitOfLearner()).isNull();
+    }
+
+    @Test
+    void busyLearnerWithoutAHashWaitsUntilItHasAppliedALaterEntry() {
+        stalledMillis = 1_000;
+        start();
+        leader.core.hasNoHash();
+        long last = leader.core.last().index();
+
+        timeouts(3);
+        report(learner, new StateHash(last, 11, 22, false, 0)); // from its replay
+        assertThat(waitOfLearner()).isEqualTo(COMPARING);
+        assertThat(leader.core.last().index()).isEqualTo(last + 1);
+        report(learner, new StateHash(last + 1, 11, 22, false, 0));
+
+        assertThat(waitOfLearner()).isNull();
+    }
+
+    @Test
+    void stalledLearnerThatIsExemptWaitsForABoundedTimeAndCausesNoHash() {
+        priority = 100;
+        stalledMillis = 1_000;
+        start();
+        long last = leader.core.last().index();
+
+        timeouts(599);
+        assertThat(waitOfLearner()).isEqualTo(COMPARING);
+        timeouts(2);
+
+        assertThat(waitOfLearner()).isNull();
+        assertThat(leader.core.last().index()).isEqualTo(last);
+    }
+
+    @Test
+    void drainedLearnerDoesNotCountAsRestoring() {
+        priority = 100;
+        stalledMillis = Health.DRAINED_MILLIS;
+        start();
 
         assertThat(waitOfLearner()).isNull();
     }

@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides whether one learner may get a vote. Every promotion passes here. The learner must keep up
  * with the log, and the comparison of its state must have agreed or proved impossible. Otherwise a
- * deploy onto new hosts could replace all correct replicas before any was compared. Only a caller
- * of {@code promote}, whose call would fail at its deadline, can end the wait.
+ * deploy onto new hosts could replace all correct replicas before any was compared. A learner that
+ * needs no comparison must have {@linkplain RestoreWait restored its state}. Only a caller of
+ * {@code promote}, whose call would fail at its deadline, can end the wait.
  *
  * <p>A new replica asks for its comparison itself, so the leader normally only reads the result. A
  * learner that {@linkplain Progress#saysCleared says that it is cleared} was cleared by an earlier
@@ -23,21 +24,22 @@ import org.jspecify.annotations.Nullable;
  */
 final class PromotionGate {
     /** A learner that waits asks once per election timeout. */
-    private static final int QUIET_TIMEOUTS = 2;
+    static final int QUIET_TIMEOUTS = 2;
 
     /** The longest pause with which a replica asks for another comparison. */
-    private static final int RETRY_TIMEOUTS = 16;
+    static final int RETRY_TIMEOUTS = 16;
 
     /** The wait for the last voter's hash, as for a replica's readiness. */
     private static final int VOTER_TIMEOUTS = 60;
 
     /** Bounds the wait for a hash that never ends, which looks like a slow one. */
-    private static final int MAX_TIMEOUTS = 600;
+    static final int MAX_TIMEOUTS = 600;
 
     final Progress learner;
     private final Environment env;
     private final Reconfiguration.Leadership leader;
     private final CatchUp catchUp;
+    private final RestoreWait restore;
     private boolean isWanted;
     private long reportedIndex;
 
@@ -73,24 +75,36 @@ final class PromotionGate {
         this.leader = leader;
         this.learner = learner;
         this.catchUp = new CatchUp(env, log, learner);
+        this.restore = new RestoreWait(env, log, leader, learner);
     }
 
     /** Returns why the learner must not be promoted now, or null. */
     @Nullable PromotionWait reasonToWait() {
-        boolean isExempt = evidence.saysCleared && !evidence.hasAsked;
         if (learner.differs()
                 || (evidence.result == Standing.DIFFERS
-                        && (!isExempt || leader.comparison().hasVerdictOn(learner.replica)))) {
+                        && (!isExempt() || leader.comparison().hasVerdictOn(learner.replica)))) {
             return PromotionWait.DIFFERS;
         }
         if (!catchUp.isDone()) {
             return PromotionWait.CATCHING_UP;
         }
-        boolean isNeeded = !isExempt && !learner.replica.isWitness() && leader.comparesLearners();
+        if (learner.replica.isWitness()) {
+            return null;
+        }
         boolean isPossible = fullNanos <= RETRY_TIMEOUTS * env.electionTimeoutNanos();
-        return isNeeded && isPossible && evidence.result == Standing.PENDING
-                ? PromotionWait.COMPARING
-                : null;
+        boolean waits =
+                needsComparison()
+                        ? isPossible && evidence.result == Standing.PENDING
+                        : restore.isPending(reportedIndex);
+        return waits ? PromotionWait.COMPARING : null;
+    }
+
+    private boolean isExempt() {
+        return evidence.saysCleared && !evidence.hasAsked;
+    }
+
+    private boolean needsComparison() {
+        return !isExempt() && leader.comparesLearners();
     }
 
     boolean hasDiffered() {
@@ -112,12 +126,15 @@ final class PromotionGate {
     void onHeartbeat() {
         catchUp.advance();
         fullNanos = leader.canCompare() ? 0 : fullNanos + env.heartbeatNanos();
-        if (!isWanted) {
+        restore.onHeartbeat(catchUp.isDone());
+        if (!isWanted || reasonToWait() != PromotionWait.COMPARING) {
             return;
         }
-        if (reasonToWait() == PromotionWait.COMPARING) {
-            review(); // a voter may have failed meanwhile
+        if (!needsComparison()) {
+            restore.keepWaiting();
+            return;
         }
+        review(); // a voter may have failed meanwhile
         // The time of a restore does not count, because no hash can precede its end.
         boolean isRestoring =
                 reportedIndex <= evidence.afterIndex

@@ -54,6 +54,9 @@ public final class Reconfiguration {
         /** Returns whether the leader's own state has failed a comparison. */
         boolean differs();
 
+        /** Returns false if the leader's state machine is known to offer no hash. */
+        boolean mayHaveHash();
+
         /** Returns whether the group has a state with which a learner's can be compared. */
         boolean comparesLearners();
 

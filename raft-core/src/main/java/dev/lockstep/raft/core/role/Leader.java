@@ -585,8 +585,13 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     }
 
     @Override
+    public boolean mayHaveHash() {
+        return state.health.mayHaveHash();
+    }
+
+    @Override
     public boolean comparesLearners() {
-        return state.health.mayHaveHash()
+        return mayHaveHash()
                 && state.env.options().compareStateEvery() > 0
                 && state.log.commands().hasSeen();
     }

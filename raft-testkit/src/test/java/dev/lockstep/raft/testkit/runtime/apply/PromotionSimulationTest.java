@@ -65,7 +65,9 @@ class PromotionSimulationTest {
     private Hash hash = Hash.HASHER;
     private long hashMillis;
     private long restoreMillis;
+    private long applyMillis;
     private boolean misreadsSnapshots;
+    private boolean failsToRestore;
 
     enum Hash {
         NONE,
@@ -79,11 +81,13 @@ class PromotionSimulationTest {
     private final class Counter implements StateMachine, StateHasher {
         private final Hash kind = hash;
         private final boolean losesCount = misreadsSnapshots;
+        private final long commandMillis = applyMillis;
         long costMillis = hashMillis;
         long count;
 
         @Override
         public Payload apply(Command command) {
+            spend(commandMillis);
             count++;
             return Payload.EMPTY;
         }
@@ -102,6 +106,9 @@ class PromotionSimulationTest {
         @Override
         public void restore(DataInputStream in) throws IOException {
             spend(restoreMillis);
+            if (failsToRestore) {
+                throw new IllegalStateException("a field is missing");
+            }
             long stored = in.readLong();
             count = losesCount ? 0 : stored;
         }
@@ -259,15 +266,48 @@ class PromotionSimulationTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"NONE, true", "HASHER, false"})
-    void replicaWithoutAComparisonDoesNotWaitForItsRestore(Hash kind, boolean comparesOnOpen) {
+    @CsvSource({"NONE, true, false", "NONE, true, true", "HASHER, false, false"})
+    void replicaWithoutAComparisonVotesAfterItsRestore(
+            Hash kind, boolean comparesOnOpen, boolean isDrained) {
         hash = kind;
         start(3, 1);
         cluster.options(OPTIONS.with().compareStateOnOpen(comparesOnOpen).build());
         hashMillis = 5_000;
         restoreMillis = 5_000;
+        String node = cluster.add();
+        if (isDrained) {
+            cluster.host(node).drain().join();
+        }
 
-        assertThat(votesWithin(addVoter(), PROMPT_MILLIS)).isTrue();
+        change(MembershipChange.builder().addVoter(node));
+
+        assertThat(votesWithin(node, 4_900)).isFalse();
+        assertThat(waitOf(node)).isEqualTo(PromotionWait.COMPARING);
+        assertThat(votesWithin(node, PROMPT_MILLIS)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, 5_000, 700_000})
+    void replicaWithoutAHashThatFailsAtTheEndOfItsRestoreNeverVotes(long millis) {
+        hash = Hash.NONE;
+        start(3, 1);
+        restoreMillis = millis;
+        failsToRestore = true;
+
+        String node = addVoter();
+
+        assertThat(votesWithin(node, millis + 3_000)).isFalse();
+        assertThat(group.on(node).status().fault()).isNotNull();
+    }
+
+    @Test
+    void replicaWithoutAHashVotesAlthoughItsApplyThreadNeverCatchesUp() {
+        hash = Hash.NONE;
+        start(3, 1);
+        restoreMillis = 1_000;
+        applyMillis = 150;
+
+        assertThat(votesWithin(addVoter(), 10_000)).isTrue();
     }
 
     @ParameterizedTest

@@ -1,0 +1,74 @@
+package dev.lockstep.raft.core.membership;
+
+import dev.lockstep.raft.core.log.LogView;
+import dev.lockstep.raft.core.progress.Progress;
+import dev.lockstep.raft.core.state.Environment;
+
+/**
+ * Tells whether a learner that needs no comparison is still restoring its state or replaying the
+ * log. It reports a stall meanwhile, but so does one whose apply thread is merely busy. The leader
+ * therefore appends a request for a comparison. A learner reports on that entry even without a
+ * hash, which proves that it has applied all earlier ones.
+ *
+ * <p>A group with a hash gets no such request, because every voter would hash its state. Without a
+ * request, the wait is bounded.
+ */
+final class RestoreWait {
+    private static final long NOT_STALLED = Long.MAX_VALUE;
+
+    private final Environment env;
+    private final LogView log;
+    private final Reconfiguration.Leadership leader;
+    private final Progress learner;
+
+    /** The leader's last index when the learner, which had the log, began to report a stall. */
+    private long stalledAtIndex = NOT_STALLED;
+
+    private long waitedNanos;
+    private long nextRequestNanos;
+    private long unprovableNanos;
+
+    RestoreWait(Environment env, LogView log, Reconfiguration.Leadership leader, Progress learner) {
+        this.env = env;
+        this.log = log;
+        this.leader = leader;
+        this.learner = learner;
+    }
+
+    /** Returns whether to wait, given the latest index on which the learner has reported. */
+    boolean isPending(long reportedIndex) {
+        return isStalled()
+                && reportedIndex <= stalledAtIndex
+                && unprovableNanos <= PromotionGate.MAX_TIMEOUTS * env.electionTimeoutNanos();
+    }
+
+    private boolean isStalled() {
+        return learner.isStalledFor(env.electionTimeoutNanos());
+    }
+
+    /** Starts the wait again if the learner has lost touch with the log, or is not stalled. */
+    void onHeartbeat(boolean hasLog) {
+        if (hasLog && isStalled()) {
+            stalledAtIndex = Math.min(stalledAtIndex, log.lastIndex());
+        } else {
+            stalledAtIndex = NOT_STALLED;
+            waitedNanos = 0;
+            unprovableNanos = 0;
+            nextRequestNanos = PromotionGate.QUIET_TIMEOUTS * env.electionTimeoutNanos();
+        }
+    }
+
+    /**
+     * Called once per heartbeat while a promotion waits. A report can be lost, so it asks again.
+     */
+    void keepWaiting() {
+        waitedNanos += env.heartbeatNanos();
+        if (leader.mayHaveHash() || !leader.canCompare()) {
+            unprovableNanos += env.heartbeatNanos();
+        } else if (waitedNanos >= nextRequestNanos) {
+            leader.onCompareUrgently(Long.MAX_VALUE, false);
+            nextRequestNanos =
+                    2 * waitedNanos + PromotionGate.RETRY_TIMEOUTS * env.electionTimeoutNanos();
+        }
+    }
+}
