@@ -2,6 +2,7 @@ package dev.lockstep.checks.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.shards.Shards;
@@ -60,6 +61,13 @@ class GroupRestoreTest {
         GroupStatus restored = site.replica(group).status();
         assertThat(restored.term()).isGreaterThan(lost.term() + 1_000_000);
         assertThat(restored.lastIndex()).isGreaterThan(lost.lastIndex() + 1_000_000);
+        growAgain(site, machines, group, voters);
+    }
+
+    /** Gives a group that is restored on its first voter the other voters again. */
+    private static void growAgain(
+            Site site, RealMachines machines, String group, List<String> voters) {
+        String first = voters.get(0);
         site.checkData();
         site.expectUnready(first);
 
@@ -71,6 +79,60 @@ class GroupRestoreTest {
             setHosts(site, machines, first);
         }
         RecoveryTest.checkOperatorsView(site, machines);
+    }
+
+    @TestFactory
+    List<DynamicTest> restoreOnEveryVoterServesOnAtMostOne() {
+        List<SetUp> setUps = List.of(SetUp.THREE_HOSTS_JSON, SetUp.SHARDS_ROCKSDB);
+        return Matrix.real(setUps, GroupRestoreTest::restoreEverywhere);
+    }
+
+    private static void restoreEverywhere(Site site, RealMachines machines) throws IOException {
+        String group = site.voters.keySet().iterator().next();
+        List<String> voters = List.copyOf(site.voters.get(group));
+        String kept = voters.get(0);
+        Path backup = machines.directory(kept).resolveSibling("group.backup");
+        site.eventually(() -> machines.lockstep("backup --group " + group, backup).exits(0));
+        site.running().forEach(site::expectUnready);
+        for (String node : voters) {
+            site.stop(node);
+        }
+        for (String node : voters) {
+            Path directory = machines.directory(node);
+            Node.delete(directory.resolveSibling("stores").resolve(node).resolve(group));
+            Path old = Files.move(directory, directory.resolveSibling("retired-" + node));
+            machines.lockstep(
+                            "storage restore-group --yes --replace --group " + group,
+                            old,
+                            "--into",
+                            directory,
+                            "--from",
+                            backup)
+                    .exits(0);
+        }
+        for (String node : voters) {
+            site.start(node);
+        }
+
+        site.eventually(
+                () -> assertThat(machines.lockstep("status").output()).contains("drop-group"));
+        List<String> leaders =
+                voters.stream()
+                        .filter(node -> site.host(node).group(group).status().role() == Role.LEADER)
+                        .toList();
+        assertThat(List.of(kept)).containsAll(leaders);
+
+        for (String node : voters.subList(1, voters.size())) {
+            site.stop(node);
+            drop(machines, node, group);
+            Node.delete(
+                    machines.directory(node).resolveSibling("stores").resolve(node).resolve(group));
+        }
+        for (String node : voters.subList(1, voters.size())) {
+            site.start(node);
+        }
+        site.awaitReady(kept);
+        growAgain(site, machines, group, voters);
     }
 
     @TestFactory

@@ -656,6 +656,11 @@ public final class RaftCore {
         return state.histories.survivors();
     }
 
+    /** Returns the nodes whose own restore keeps this restored replica from campaigning. */
+    public List<NodeId> twinsOfRestore() {
+        return state.histories.twins();
+    }
+
     /** Records that the state machine offers no hash, so that no promotion waits for one. */
     public void hasNoHash() {
         state.health.mayHaveHash(false);

@@ -100,6 +100,72 @@ class RestoredHistoryTest {
         assertThat(old).allMatch(host -> host.core().role() == Role.HALTED);
     }
 
+    private Host restore(int node) {
+        Membership alone = Membership.ofVoters(List.of(id(node, 2)));
+        return start(
+                node, new Founding(Lineage.restored(OLD.uuid(), (long) node << 48), alone, true));
+    }
+
+    @RepeatedTest(SEEDS)
+    void laterRestoresOnOtherHostsHaltAndTheFirstSurvivesItsRestart() {
+        Host first = restore(2);
+        world.settle();
+        world.settle();
+
+        List<Host> later = List.of(restore(1), restore(3));
+        world.settle();
+        assertThat(world.leaders()).containsExactly(first);
+        first.crash();
+        first.start();
+        world.settle();
+        world.settle();
+
+        assertThat(world.leaders()).containsExactly(first);
+        assertThat(later)
+                .noneMatch(host -> host.hasLed)
+                .allMatch(host -> host.core().fault().message().contains("drop-group"));
+    }
+
+    @RepeatedTest(SEEDS)
+    void restoresThatStartTogetherWaitUntilTheOthersAreDropped() {
+        List<Host> all = List.of(restore(1), restore(2), restore(3));
+        world.settle();
+        world.disconnectAll();
+        all.forEach(host -> host.isolated = true);
+        world.settle();
+        world.settle();
+        all.forEach(host -> host.isolated = false);
+        world.connectAll();
+        world.settle();
+        world.settle();
+        assertThat(all).noneMatch(host -> host.hasLed || host.core().fault() != null);
+        assertThat(all.get(0).core().twinsOfRestore())
+                .containsExactly(NodeId.of("n2"), NodeId.of("n3"));
+
+        for (int node = 2; node <= 3; node++) {
+            world.start(id(node, 3), new SimDisk(null, HardState.INITIAL, List.of()));
+        }
+        world.settle();
+        world.settle();
+
+        assertThat(world.leaders()).containsExactly(all.get(0));
+    }
+
+    @RepeatedTest(SEEDS)
+    void restoresThatHaveServedApartDoNotBothContinue() {
+        restore(1).isolated = true;
+        restore(2);
+        world.settle();
+        world.settle();
+        assertThat(world.leaders()).hasSize(2);
+
+        world.running().forEach(host -> host.isolated = false);
+        world.connectAll();
+        world.settle();
+
+        assertThat(world.leaders()).hasSizeLessThan(2);
+    }
+
     private void assertMistakeHalts(Host mistaken, List<Host> healthy) {
         world.settle();
         assertThat(healthy).allMatch(host -> host.core().fault() == null);

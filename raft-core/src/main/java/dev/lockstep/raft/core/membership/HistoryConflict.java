@@ -101,6 +101,20 @@ final class HistoryConflict {
                 .toList();
     }
 
+    /**
+     * Returns the sole voters of other tentative histories. One that this history succeeds is left
+     * out, because it halts.
+     */
+    List<NodeId> twins(Founding held, boolean onlyWithLeader) {
+        return reports.values().stream()
+                .filter(each -> Lineage.isRestored(each.founding().uuid()))
+                .filter(each -> each.commands() == Commands.POSSIBLE && isSoleFounder(each))
+                .filter(each -> !Lineage.succeeds(held.uuid(), each.founding().uuid()))
+                .filter(each -> hasLeader(each) || !onlyWithLeader)
+                .map(each -> each.from().node())
+                .toList();
+    }
+
     /** Versions that do not report their members either are only counted. */
     boolean mayHaveCommands(Founding held) {
         return reports.values().stream()

@@ -45,6 +45,10 @@ import org.jspecify.annotations.Nullable;
  * member. It does not claim its commands meanwhile, so no replica with data halts for it, whatever
  * its version. It yields to a predecessor with a leader, and does not campaign beside a full
  * replica of one.
+ *
+ * <p>Two tentative histories are <i>twins</i> if the operator has restored on both hosts. A replica
+ * halts if its twin has a leader. It does not campaign beside one without a leader, because either
+ * may have served before a restart, and only the operator knows which to keep.
  */
 public final class HistoryGuard {
     /** Bounds the wait for listed hosts, which may be the lost ones. */
@@ -110,7 +114,7 @@ public final class HistoryGuard {
      * its group still exists.
      */
     public boolean defersElection() {
-        if (!survivors().isEmpty()) {
+        if (!survivors().isEmpty() || !twins().isEmpty()) {
             return true;
         }
         if (!awaitsResponses() || !isTentative() || deferredElections == MAX_DEFERRED_ELECTIONS) {
@@ -125,6 +129,14 @@ public final class HistoryGuard {
         return conflict != null && isTentative() ? conflict.fullReplicasWithCommands() : List.of();
     }
 
+    /** Returns the nodes on which the group was restored too, and that may still serve it. */
+    public List<NodeId> twins() {
+        Founding held = bootstrap.held();
+        return conflict != null && held != null && isTentative() && isSoleVoter()
+                ? conflict.twins(held, false)
+                : List.of();
+    }
+
     /** Returns whether the host is queried when it connects. */
     public boolean queries(NodeId node) {
         return bootstrap.isComplete()
@@ -133,13 +145,23 @@ public final class HistoryGuard {
     }
 
     public void onConnected(NodeId node) {
+        if (twins().contains(node) && knownLeader.replica() == null) {
+            // It may have dropped its replica, and then need not respond.
+            forget(node);
+            awaitedHosts = awaitedHosts == null ? new TreeSet<>() : awaitedHosts;
+            awaitedHosts.add(node);
+            deferredElections = 0;
+        }
         if (queries(node)) {
             ask(node);
         }
     }
 
+    /** Keeps a twin in mind, because both would serve once a partition separates them. */
     public void onDisconnected(NodeId node) {
-        forget(node);
+        if (!twins().contains(node) || knownLeader.replica() != null) {
+            forget(node);
+        }
     }
 
     /** Returns whether to drop a message because it may come from another history. */
@@ -297,18 +319,37 @@ public final class HistoryGuard {
         }
         Commands own = knownCommands();
         boolean hasLeader = knownLeader.replica() != null && !isTentative();
-        boolean halts = known.mustHalt(held, configurations.membership(), own, hasLeader);
+        List<NodeId> servingTwins = isTentative() ? known.twins(held, true) : List.of();
+        boolean halts =
+                !servingTwins.isEmpty()
+                        || known.mustHalt(held, configurations.membership(), own, hasLeader);
         if (halts) {
             transitions.halt(
-                    isTentative() && !supersededMembers().isEmpty()
-                            ? mistakenRestore()
-                            : known.fault(held, own, hasLeader));
+                    !servingTwins.isEmpty()
+                            ? restoredTwice(servingTwins)
+                            : isTentative() && !supersededMembers().isEmpty()
+                                    ? mistakenRestore()
+                                    : known.fault(held, own, hasLeader));
             known.replicas().forEach(other -> outbox.sendAfterHalt(other, state(true)));
         }
         if (own != Commands.SOME && known.mayHaveCommands(held)) {
             tellMembers(halts);
         }
         return halts;
+    }
+
+    private Fault restoredTwice(List<NodeId> twins) {
+        return new Fault(
+                Fault.Code.FOUNDING_MISMATCH,
+                env.self()
+                        + " belongs to a restored group, but the group was also restored on "
+                        + twins
+                        + ", which has served it. Only one restore can be kept. This replica has"
+                        + " stopped; nothing was erased. To keep the other, stop this host, save any"
+                        + " writes that it has accepted with 'lockstep storage export', and run"
+                        + " 'lockstep storage drop-group' for this group. Then add the host as a"
+                        + " member or, for a shard, set the host list. If the other has stopped too,"
+                        + " run 'lockstep storage clear-fault' on the one that you keep.");
     }
 
     private Fault mistakenRestore() {
@@ -344,10 +385,13 @@ public final class HistoryGuard {
     }
 
     /**
-     * Responds to a conflicting query after a halt, so that a host that starts later also stops.
+     * Responds to a conflicting query after a halt, so that a host that starts later also stops. A
+     * twin gets no response, which would keep it from campaigning after a restart.
      */
     public void respondAfterHalt(ReplicaId from, FoundingState theirs) {
-        if (!theirs.answer() && bootstrap.conflictsWith(theirs.founding())) {
+        Founding other = theirs.founding();
+        boolean mayBeTwin = isTentative() && other != null && Lineage.isRestored(other.uuid());
+        if (!theirs.answer() && bootstrap.conflictsWith(other) && !mayBeTwin) {
             outbox.sendAfterHalt(from, state(true));
         }
     }
