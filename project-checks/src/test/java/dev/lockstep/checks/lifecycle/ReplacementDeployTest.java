@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.PromotionWait;
+import dev.lockstep.raft.node.RaftGroup;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
@@ -34,6 +37,46 @@ class ReplacementDeployTest {
         site.expectUnready(old);
         groups.forEach(group -> Runbook.remove(site, group, old));
         retire(site, old);
+    }
+
+    @TestFactory
+    List<DynamicTest> swapInOneChangeSurvivesTheLossOfItsLeader() {
+        return Matrix.simulated(SetUp.THREE_HOSTS_ROCKSDB, ReplacementDeployTest::swapInOneChange);
+    }
+
+    private static void swapInOneChange(Site site) throws IOException {
+        // Beside a witness, one full voter must stay.
+        Map<String, String> successors =
+                site.witnesses.isEmpty() ? Map.of("n1", "n6", "n2", "n7") : Map.of("n1", "n6");
+        site.compact();
+        if (!site.join(site.replica("a").awaitLeader()).value().equals("n1")) {
+            Runbook.transfer(site, "a", "n1");
+        }
+        RaftGroup caller = site.host("n2").group("a");
+        var change = MembershipChange.builder().expecting(caller.members().index());
+        for (String old : new TreeSet<>(successors.keySet())) {
+            start(site, successors.get(old), Release.HARMLESS);
+            site.node(successors.get(old)).open("a", site.voters.get("a"));
+            change.addVoter(successors.get(old)).remove(old);
+        }
+
+        var call = caller.changeMembers(change.build());
+        site.await(
+                "the learners are added",
+                () -> !caller.members().membership().learners().isEmpty());
+        assertThat(caller.members().membership().voters()).hasSize(3);
+        site.expectUnready("n1");
+        site.expectUnready("n2");
+        site.node("n1").kill();
+        site.await("the call ends", call::isDone);
+        site.start("n1");
+        if (call.isCompletedExceptionally()) { // its attempt was with the lost leader
+            site.join(caller.changeMembers(change.build()));
+        }
+
+        successors.keySet().forEach(old -> site.expectRemoval("a", old));
+        site.voters.get("a").addAll(successors.values());
+        successors.keySet().forEach(old -> Runbook.delete(site, "a", old));
     }
 
     @TestFactory

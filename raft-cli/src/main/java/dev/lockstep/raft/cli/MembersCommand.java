@@ -115,7 +115,7 @@ final class MembersCommand {
         run(groups, node, !noWait, change -> change.add(node.value(), action));
     }
 
-    @Command(description = "Makes a learner a voter once it has caught up.")
+    @Command(description = "Makes a learner a voter once it has caught up and been compared.")
     void promote(
             @Parameters(paramLabel = "NODE", description = "The learner.") NodeId node,
             @Option(names = "--no-wait", description = NO_WAIT) boolean noWait,

@@ -114,6 +114,7 @@ final class CoverageGoals {
                     "read: Local",
                     "read: Sequential",
                     "read refused, to be asked again",
+                    "running member swapped for a spare",
                     "running on the witness",
                     "sleeper is told that nobody leads it from there",
                     "sleeper suspects the host of its leader",

@@ -20,6 +20,9 @@ public final class Configurations {
 
     private long changes;
 
+    /** The configuration that a snapshot has last made obsolete. */
+    private @Nullable At forgotten;
+
     /** A configuration and the index of its entry, which is 0 for the initial configuration. */
     public record At(long index, Membership membership) {}
 
@@ -56,6 +59,11 @@ public final class Configurations {
 
     public At current() {
         return all.get(all.size() - 1);
+    }
+
+    /** Returns the configuration before the current one, or null if it is not known. */
+    public @Nullable At previous() {
+        return all.size() > 1 ? all.get(all.size() - 2) : forgotten;
     }
 
     /**
@@ -135,7 +143,7 @@ public final class Configurations {
     /** Discards the configurations that were superseded at or before the index. */
     public void forgetBefore(long index) {
         while (all.size() > 1 && all.get(1).index() <= index) {
-            all.remove(0);
+            forgotten = all.remove(0);
         }
     }
 
@@ -150,6 +158,7 @@ public final class Configurations {
             all.clear();
         }
         all.add(0, new At(index, membership));
+        forgotten = null;
         changes++;
     }
 

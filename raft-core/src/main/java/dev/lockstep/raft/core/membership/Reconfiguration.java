@@ -133,7 +133,8 @@ public final class Reconfiguration {
                         node -> recentNonMember(node, current.membership()),
                         node -> nonMembers.on(node, current.membership()),
                         learner -> learners.request(learner, skipsComparison));
-        String refusal = begin(id, change, plan);
+        String refusal =
+                isExpected(change) ? plan.refusal(VoterSwap.stepsOf(change)) : stale(change);
         if (refusal != null) {
             outbox.add(
                     new Effect.ChangeRefused(
@@ -141,6 +142,50 @@ public final class Reconfiguration {
                             refusal,
                             plan.lacksNewcomer()
                                     || change.steps().stream().anyMatch(this::awaitsMeasurement)));
+            return;
+        }
+        VoterSwap swap = new VoterSwap(current.membership(), plan.target(), followers, learners);
+        if (swap.isNeeded()) {
+            attempt(id, swap, skipsComparison);
+        } else {
+            begin(id, plan.target());
+        }
+    }
+
+    private boolean isExpected(MembershipChange change) {
+        Configurations.At current = configurations.current();
+        Configurations.At previous = configurations.previous();
+        return change.expected() == MembershipChange.ANY
+                || change.expected() == current.index()
+                || (previous != null
+                        && change.expected() == previous.index()
+                        && VoterSwap.isPrepared(
+                                change, previous.membership(), current.membership()));
+    }
+
+    private String stale(MembershipChange change) {
+        return "the current configuration has index "
+                + configurations.current().index()
+                + ", not the expected "
+                + change.expected()
+                + ": "
+                + configurations.membership();
+    }
+
+    private void attempt(long id, VoterSwap swap, boolean isAtDeadline) {
+        String refusal = swap.refusal();
+        if (refusal != null) {
+            outbox.add(new Effect.ChangeRefused(id, refusal, false));
+        } else if (swap.isReady()
+                || (isAtDeadline
+                        && swap.mayProceedEarly()
+                        && quorumMissing(swap.target()) == null)) {
+            begin(id, swap.target());
+        } else {
+            outbox.add(new Effect.ChangeRefused(id, swap.describeWait(), true));
+            if (!swap.prepared().equals(configurations.membership())) {
+                append(swap.prepared());
+            }
         }
     }
 
@@ -177,34 +222,22 @@ public final class Reconfiguration {
                 && learners.reasonToWait(member) != PromotionWait.DIFFERS;
     }
 
-    private @Nullable String begin(long id, MembershipChange change, ChangePlan plan) {
-        Configurations.At current = configurations.current();
-        if (change.expected() != MembershipChange.ANY && change.expected() != current.index()) {
-            return "the current configuration has index "
-                    + current.index()
-                    + ", not the expected "
-                    + change.expected()
-                    + ": "
-                    + current.membership();
-        }
-        String refusal = plan.refusal(change.steps());
-        if (refusal == null) {
-            refusal = quorumMissing(plan.target());
-        }
-        if (refusal == null
-                && !hasTrustedVoter(plan.target())
-                && hasTrustedVoter(current.membership())) {
+    private void begin(long id, Membership target) {
+        Membership current = configurations.membership();
+        String refusal = quorumMissing(target);
+        if (refusal == null && !hasTrustedVoter(target) && hasTrustedVoter(current)) {
             refusal =
                     "every remaining full voter has a state that differs, and could answer nothing."
                             + " If that state is right, first restart its host with"
                             + " compare-state-on-open=false";
         }
-        if (refusal == null) {
-            requestPending = true;
-            requestId = id;
-            enter(current.membership(), plan.target());
+        if (refusal != null) {
+            outbox.add(new Effect.ChangeRefused(id, refusal, false));
+            return;
         }
-        return refusal;
+        requestPending = true;
+        requestId = id;
+        enter(current, target);
     }
 
     /**

@@ -72,9 +72,9 @@ public final class AdminCoordinator {
     }
 
     /** Created on first use, because most replicas never see such a request. */
-    private static final class Requests {
+    private final class Requests {
         final PendingTransfers transfers = new PendingTransfers();
-        final PendingChanges changes = new PendingChanges();
+        final PendingChanges changes = new PendingChanges(replica.group());
         final ForwardedChanges requested = new ForwardedChanges();
         final VoterWaiters awaitingVoter = new VoterWaiters();
     }
@@ -147,7 +147,7 @@ public final class AdminCoordinator {
         long replyNanos = replica.options().proposalTimeout().toNanos() / REPLY_MARGIN_DIVISOR;
         long marginNanos = Math.min(replica.options().electionTimeout().toNanos(), replyNanos);
         Pending added = changes().add(id, change, waiter, untilNanos - marginNanos);
-        if (skipsComparisonAtDeadline) {
+        if (skipsComparisonAtDeadline || added.isSwap()) {
             // Attempts are a heartbeat apart, and another margin is left for repeating the last.
             long pauseNanos = replica.options().heartbeatInterval().toNanos();
             added.skipsComparisonAtNanos = added.retryUntilNanos - marginNanos - pauseNanos;
@@ -369,12 +369,14 @@ public final class AdminCoordinator {
             return;
         }
         pending.skipsComparison = true;
-        LOG.warn(
-                "{}: the change {} no longer waits for the learner's comparison, because the call would"
-                        + " time out. Keep the other replicas until that one is ready. To wait"
-                        + " for the comparison, use addVoter and awaitVoter",
-                replica.group(),
-                pending.change.steps());
+        if (pending.promotes()) {
+            LOG.warn(
+                    "{}: the change {} no longer waits for the learner's comparison, because the call would"
+                            + " time out. Keep the other replicas until that one is ready. To wait"
+                            + " for the comparison, use addVoter and awaitVoter",
+                    replica.group(),
+                    pending.change.steps());
+        }
         unlessSuperseded(id, Duration.ZERO, same -> request(id));
     }
 

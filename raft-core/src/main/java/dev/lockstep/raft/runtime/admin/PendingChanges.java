@@ -1,8 +1,10 @@
 package dev.lockstep.raft.runtime.admin;
 
 import dev.lockstep.raft.core.membership.ChangeRefusal;
+import dev.lockstep.raft.core.membership.VoterSwap;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.MembershipFormat;
@@ -10,20 +12,29 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.peer.PeerRequest;
 import dev.lockstep.raft.runtime.request.ReplyFields;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Tracks pending membership changes, and whether each may already have taken effect. Confined to
  * the core loop.
  */
 final class PendingChanges {
+    private static final Logger LOG = Loggers.of(AdminCoordinator.class);
+
+    private final GroupId group;
     private final Map<Long, Pending> waiting = new TreeMap<>();
     private long completedIndex;
+
+    PendingChanges(GroupId group) {
+        this.group = group;
+    }
 
     static final class Pending {
         final long id;
@@ -81,10 +92,7 @@ final class PendingChanges {
 
         /** Returns the request to send to a leader now. */
         PeerRequest.Change nextRequest() {
-            boolean promotes =
-                    change.steps().stream()
-                            .anyMatch(step -> step.action() == MembershipChange.Action.PROMOTE);
-            return new PeerRequest.Change(id, change, skipsComparison || !promotes);
+            return new PeerRequest.Change(id, change, skipsComparison || !(promotes() || isSwap()));
         }
 
         /** Returns whether a comparison delayed the last attempt, and must not delay the next. */
@@ -93,7 +101,16 @@ final class PendingChanges {
                     && skipsComparisonAtNanos != null
                     && nowNanos - skipsComparisonAtNanos >= 0
                     && !waiter.future().isDone()
-                    && ChangeRefusal.of(refusal) == ChangeRefusal.COMPARING;
+                    && (isSwap() || ChangeRefusal.of(refusal) == ChangeRefusal.COMPARING);
+        }
+
+        boolean promotes() {
+            return change.steps().stream()
+                    .anyMatch(step -> step.action() == MembershipChange.Action.PROMOTE);
+        }
+
+        boolean isSwap() {
+            return VoterSwap.isRequested(change);
         }
 
         boolean mayRetry(long nowNanos) {
@@ -189,15 +206,29 @@ final class PendingChanges {
     void done(long id, Configuration configuration) {
         completedIndex = Math.max(completedIndex, configuration.index());
         Pending pending = waiting.remove(id);
-        if (pending != null) {
-            pending.waiter.succeed(configuration);
+        if (pending == null) {
+            return;
         }
+        List<ReplicaId> joining = configuration.membership().joining();
+        if (pending.skipsComparison && pending.isSwap() && !joining.isEmpty()) {
+            LOG.warn(
+                    "{}: the change {} did not wait until {} could vote, so the group has fewer"
+                            + " voters for now. Wait for awaitVoter before you stop a host or"
+                            + " remove another voter",
+                    group,
+                    pending.change.steps(),
+                    joining);
+        }
+        pending.waiter.succeed(configuration);
     }
 
     /** Fails a change that was refused permanently. */
     void refused(long id, String reason) {
         postponed(id, reason);
-        notDone(id, "the membership was not changed: " + reason);
+        Pending pending = waiting.get(id);
+        boolean mayHaveAddedLearners = pending != null && pending.isSwap();
+        String unchanged = mayHaveAddedLearners ? "the voters were" : "the membership was";
+        notDone(id, unchanged + " not changed: " + reason);
     }
 
     /** Fails the change. The outcome is unknown if an earlier attempt may have succeeded. */

@@ -52,10 +52,11 @@ public final class HostChanges {
         /** The host that is to become a voter, if any. */
         @Nullable SimulatedMachine comes;
 
-        /**
-         * Whether the leaving host is dead, so that its replacement is added in the same request.
-         */
+        /** Whether the leaving host's replacement is added in the same request. */
         boolean replaces;
+
+        /** Whether the replaced host still runs, so that the request must wait for the new one. */
+        boolean swaps;
 
         /** Whether to add the host as a learner and promote it later. */
         boolean promotes;
@@ -87,14 +88,18 @@ public final class HostChanges {
             begin(spare, dice.nextBoolean() ? spare : null, dice);
             return;
         }
-        SimulatedMachine dead = member(now, spare.isWitness(), dice);
-        if (dead == null && now != null && spare.isWitness() && now.hasWitnesses()) {
+        SimulatedMachine old = member(now, spare.isWitness(), dice);
+        if (old == null && now != null && spare.isWitness() && now.hasWitnesses()) {
             return; // the other witness must leave first
         }
-        if (dead != null && (spare.isWitness() || dice.nextBoolean())) {
-            dead.kill();
-            dead.hold(true);
-            begin(dead, spare, dice).replaces = true;
+        if (old != null && (spare.isWitness() || dice.nextBoolean())) {
+            PendingChange change = begin(old, spare, dice);
+            change.replaces = true;
+            change.swaps = !spare.isWitness() && !change.promotes && dice.nextBoolean();
+            if (!change.swaps) {
+                old.kill();
+                old.hold(true);
+            }
         } else {
             begin(null, spare, dice);
         }
@@ -164,7 +169,11 @@ public final class HostChanges {
             change.left = member;
             List<MembershipChange.Step> steps = new ArrayList<>();
             steps.add(MemberChanges.step(Action.REMOVE, leaves));
-            if (change.replaces && comes != null && membership.on(comes.node()) == null) {
+            if (change.replaces
+                    && comes != null
+                    && (change.swaps
+                            ? !MemberChanges.isVoter(membership, comes)
+                            : membership.on(comes.node()) == null)) {
                 steps.add(MemberChanges.step(addition(change, comes), comes));
             }
             members.request(steps, now.index());
@@ -205,7 +214,9 @@ public final class HostChanges {
 
     private void recordCoverage(PendingChange change, SimulatedMachine comes, ReplicaId voter) {
         String kind = comes.isWitness() ? "witness" : "host";
-        if (change.replaces) {
+        if (change.swaps) {
+            time.sometimes().hit("running member swapped for a spare");
+        } else if (change.replaces) {
             time.sometimes().hit("dead member replaced by a spare " + kind);
         } else if (!cluster.isInitialVoter(comes)) {
             time.sometimes().hit("spare " + kind + " became a voter");

@@ -139,7 +139,7 @@ public final class MemberChanges {
         return present != null && !present.equals(named);
     }
 
-    private static boolean isVoter(Membership now, SimulatedMachine machine) {
+    static boolean isVoter(Membership now, SimulatedMachine machine) {
         ReplicaId member = now.on(machine.node());
         return member != null && (now.voters().contains(member) || now.joining().contains(member));
     }
@@ -219,13 +219,34 @@ public final class MemberChanges {
             return;
         }
         begun = true;
+        Configuration before = group.members();
+        boolean isGuarded = before != null && before.index() == expected;
         time.recent().note(() -> "operator asks " + leader.node() + " for " + steps);
         process.run(
                 () -> {
                     var unused =
                             group.changeMembers(new MembershipChange(steps, expected))
-                                    .whenComplete((done, error) -> ended(done, error));
+                                    .whenComplete(
+                                            (done, error) -> {
+                                                if (done != null && before != null && isGuarded) {
+                                                    checkVotersLeft(
+                                                            before.membership(), done.membership());
+                                                }
+                                                ended(done, error);
+                                            });
                 });
+    }
+
+    /** A change may leave new full voters joining only beside a majority of the former voters. */
+    private void checkVotersLeft(Membership before, Membership after) {
+        boolean leavesJoiner =
+                after.joining().stream()
+                        .filter(each -> !each.isWitness() && !before.joining().contains(each))
+                        .anyMatch(each -> before.on(each.node()) == null || before.contains(each));
+        long left = before.voters().stream().filter(after.voters()::contains).count();
+        if (leavesJoiner && 2 * left <= before.voters().size()) {
+            time.fail(new SimulationError("one change led from " + before + " to " + after));
+        }
     }
 
     private void ended(@Nullable Configuration done, @Nullable Throwable error) {

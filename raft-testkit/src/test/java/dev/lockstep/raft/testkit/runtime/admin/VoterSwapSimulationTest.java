@@ -1,0 +1,290 @@
+package dev.lockstep.raft.testkit.runtime.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.RaftListener;
+import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.testkit.cluster.RaftCluster;
+import dev.lockstep.raft.testkit.cluster.ReplicatedGroup;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A change that adds and removes voters promotes before it removes, or keeps a majority. */
+@Tag("simulation")
+class VoterSwapSimulationTest {
+    private RaftCluster cluster;
+    private ReplicatedGroup<Counter> group;
+    private Consumer<Duration> sleeper;
+    private int fewestVoters = Integer.MAX_VALUE;
+
+    // The release of the next replica.
+    private long restoreMillis;
+    private Flaw flaw = Flaw.NONE;
+
+    enum Flaw {
+        NONE,
+        HALTS,
+        DIFFERS
+    }
+
+    private final class Counter implements StateMachine {
+        private final Flaw ownFlaw = flaw;
+        private final long ownRestoreMillis = restoreMillis;
+        private long count;
+
+        @Override
+        public Payload apply(Command command) {
+            return Payload.of(++count);
+        }
+
+        @Override
+        public Payload query(Payload query) {
+            return Payload.of(count);
+        }
+
+        @Override
+        public SnapshotSource snapshot() {
+            long copy = count;
+            return out -> out.writeLong(copy);
+        }
+
+        @Override
+        public void restore(DataInputStream in) throws IOException {
+            sleeper.accept(Duration.ofMillis(ownRestoreMillis));
+            count = in.readLong() + (ownFlaw == Flaw.DIFFERS ? 1 : 0);
+            if (ownFlaw == Flaw.HALTS) {
+                throw new IllegalStateException("a field is missing");
+            }
+        }
+
+        @Override
+        public OptionalLong stateHash() {
+            return OptionalLong.of(count);
+        }
+    }
+
+    private void start(int voters, long seed) {
+        RaftListener watcher =
+                new RaftListener() {
+                    @Override
+                    public void configurationChanged(GroupId id, Configuration now) {
+                        fewestVoters = Math.min(fewestVoters, now.membership().voters().size());
+                    }
+                };
+        cluster =
+                RaftCluster.simulated(voters, seed)
+                        .options(RaftOptions.defaults().with().keptLogBytes(0).build())
+                        .listener(node -> watcher);
+        sleeper = cluster.sleeper();
+        group = cluster.open("g", Counter::new);
+        group.onLeader().propose(Payload.EMPTY).join();
+        pass(2_000);
+        cluster.nodes().forEach(node -> group.on(node).snapshot().join());
+        if (!group.leader().equals("n1")) {
+            group.onLeader().transferLeadership(NodeId.of("n1")).join();
+        }
+    }
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    private void pass(long millis) {
+        cluster.pass(Duration.ofMillis(millis));
+    }
+
+    private MembershipChange.Builder swap(String... leaving) {
+        MembershipChange.Builder change = MembershipChange.builder();
+        for (String node : leaving) {
+            change.addVoter(cluster.add()).remove(node);
+        }
+        return change;
+    }
+
+    private CompletableFuture<Configuration> request(String caller, MembershipChange change) {
+        return group.on(caller).changeMembers(change);
+    }
+
+    private static List<String> names(List<ReplicaId> replicas) {
+        return replicas.stream().map(each -> each.node().value()).toList();
+    }
+
+    private Membership members() {
+        return group.onLeader().members().membership();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"n1", "n2", "n3", "n4"})
+    void newVotersGetTheirVotesAsTheOldOnesLeave(String caller) {
+        start(3, 1);
+        restoreMillis = 3_000;
+        long index = group.onLeader().members().index();
+
+        Configuration made = request(caller, swap("n1", "n2").expecting(index).build()).join();
+
+        assertThat(names(made.membership().voters())).containsExactly("n3", "n4", "n5");
+        assertThat(fewestVoters).isEqualTo(3);
+    }
+
+    @Test
+    void joinAndDemoteAreASwapToo() {
+        start(2, 1);
+        restoreMillis = 3_000;
+
+        request("n1", MembershipChange.builder().join(cluster.add()).demote("n2").build()).join();
+
+        assertThat(names(members().voters())).containsExactly("n1", "n3");
+        assertThat(fewestVoters).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"n1", "n3"})
+    void slowSwapOfAMajorityFailsAndCanBeRepeated(String caller) {
+        start(3, 1);
+        restoreMillis = 15_000;
+        long index = group.onLeader().members().index();
+        MembershipChange change = swap("n1", "n2").expecting(index).build();
+
+        assertThatThrownBy(request(caller, change)::join)
+                .hasCauseInstanceOf(NotDone.class)
+                .hasMessageContainingAll("voters were not changed", "as learners", "repeat");
+        assertThat(names(members().voters())).containsExactly("n1", "n2", "n3");
+        group.onLeader().snapshot().join();
+        pass(10_000);
+        assertThat(names(members().learners())).containsExactly("n4", "n5");
+
+        assertThat(names(request(caller, change).join().membership().voters()))
+                .containsExactly("n3", "n4", "n5");
+        assertThat(fewestVoters).isEqualTo(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"n1", "n3"})
+    void slowSwapOfAMinorityGoesAheadWithinItsTimeout(String caller) {
+        start(3, 1);
+        restoreMillis = 15_000;
+
+        var call = request(caller, swap("n2").build());
+        pass(7_000);
+        assertThat(call).isNotDone();
+
+        assertThat(names(call.join().membership().joining())).containsExactly("n4");
+        pass(10_000);
+        assertThat(names(members().voters())).containsExactly("n1", "n3", "n4");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"HALTS", "DIFFERS"})
+    void faultyReleaseRemovesNoVoter(Flaw next) {
+        start(3, 1);
+        restoreMillis = 3_000;
+        flaw = next;
+
+        assertThatThrownBy(request("n3", swap("n2").build())::join)
+                .hasCauseInstanceOf(NotDone.class)
+                .hasMessageContaining(next == Flaw.HALTS ? "halted" : "differs");
+
+        assertThat(names(members().voters())).containsExactly("n1", "n2", "n3");
+    }
+
+    @Test
+    void deadVoterIsRemovedAtOnce() {
+        start(3, 1);
+        restoreMillis = 15_000;
+        cluster.kill("n2");
+
+        var call = request("n3", swap("n2").build());
+        pass(1_500);
+
+        assertThat(call).isCompleted();
+        assertThat(names(members().voters())).containsExactly("n1", "n3");
+    }
+
+    @Test
+    void anotherChangeMeanwhileFailsAGuardedSwap() {
+        start(3, 1);
+        restoreMillis = 3_000;
+        var call = request("n3", swap("n2").expecting(group.onLeader().members().index()).build());
+        pass(1_000);
+
+        request("n1", MembershipChange.builder().addLearner(cluster.add()).build()).join();
+
+        assertThatThrownBy(call::join).hasMessageContaining("not the expected");
+        assertThat(names(members().voters())).containsExactly("n1", "n2", "n3");
+    }
+
+    @Test
+    void swapThatCannotSucceedAddsNoLearner() {
+        start(3, 1);
+
+        assertThatThrownBy(request("n1", swap("n1", "n2", "n3").build())::join)
+                .hasMessageContaining("no voters");
+
+        assertThat(members().learners()).isEmpty();
+    }
+
+    static LongStream seeds() {
+        return LongStream.rangeClosed(1, Boolean.getBoolean("lockstep.ci") ? 60 : 6);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void votersNeverFallBelowAMajorityOfTheFormerOnes(long seed) {
+        Random random = new Random(seed * 0x9E3779B97F4A7C15L);
+        int voters = 3 + random.nextInt(3);
+        start(voters, seed);
+        List<String> old = new ArrayList<>(cluster.nodes());
+        Collections.shuffle(old, random);
+        restoreMillis = random.nextInt(14_000);
+        int leaving = 1 + random.nextInt(Math.min(3, voters - 1));
+        MembershipChange change = swap(old.subList(0, leaving).toArray(String[]::new)).build();
+        String caller = old.get(voters - 1);
+
+        var call = request(caller, change);
+        pass(random.nextInt(9_000));
+        String lost = cluster.nodes().get(random.nextInt(cluster.nodes().size()));
+        cluster.kill(lost);
+        pass(random.nextInt(3_000));
+        cluster.start(lost);
+        pass(40_000);
+        if (names(members().voters()).contains(old.get(0))) {
+            assertThat(call).isCompletedExceptionally();
+            request(caller, change).join();
+        }
+
+        assertThat(names(members().voters()))
+                .hasSize(voters)
+                .doesNotContainAnyElementsOf(old.subList(0, leaving));
+        assertThat(2 * fewestVoters).isGreaterThan(voters);
+        assertThat(group.onLeader().read(Payload.EMPTY).join()).isEqualTo(Payload.of(1));
+    }
+}
