@@ -68,6 +68,7 @@ enum DeletionLoad {
         void run(DeletionWorker store, long bytes) throws IOException {
             store.fill(ACCOUNTS, bytes / ACCOUNT_BYTES, ACCOUNT_BYTES);
             store.fill(ITEMS, SMALL_ROWS, Long.BYTES);
+            store.emptyTopLevel(ACCOUNTS);
             store.startMeasuring();
             store.write(
                     0,

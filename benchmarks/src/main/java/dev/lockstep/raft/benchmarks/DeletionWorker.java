@@ -60,11 +60,7 @@ public final class DeletionWorker {
         load.run(this, bytes);
         sync();
         long written = writtenBytes() - writtenBefore;
-        List<Long> sizes =
-                DiskUsage.files(STORE).entrySet().stream()
-                        .filter(file -> file.getKey().toString().endsWith(".sst"))
-                        .map(file -> file.getValue())
-                        .toList();
+        List<Long> sizes = tableFileSizes();
         store.close();
         long startNanos = threadCpuNanos();
         try (Scripted reopened = new Scripted()) {
@@ -88,6 +84,22 @@ public final class DeletionWorker {
         for (long from = 0; from < rows; from += BATCH) {
             commit(from, Math.min(rows, from + BATCH), (tx, id) -> put(tx, table, id, valueBytes));
         }
+    }
+
+    /** Syncs small writes until RocksDB compacts, so that the next few flushes do not. */
+    void emptyTopLevel(Table<Long, Payload> table) throws IOException {
+        sync();
+        for (int before = 0; tableFileSizes().size() > before; sync()) {
+            before = tableFileSizes().size();
+            commit(0, 1, (tx, id) -> put(tx, table, id, Long.BYTES));
+        }
+    }
+
+    private static List<Long> tableFileSizes() throws IOException {
+        return DiskUsage.files(STORE).entrySet().stream()
+                .filter(file -> file.getKey().toString().endsWith(".sst"))
+                .map(file -> file.getValue())
+                .toList();
     }
 
     /** Makes one change for each number in a range, and syncs when that is due. */
