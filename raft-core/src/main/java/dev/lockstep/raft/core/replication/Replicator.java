@@ -5,6 +5,7 @@ import dev.lockstep.raft.core.log.CommitQueue;
 import dev.lockstep.raft.core.log.LogView;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.progress.ProgressTracker;
+import dev.lockstep.raft.core.snapshot.SnapshotCatalog;
 import dev.lockstep.raft.core.snapshot.SnapshotRole;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.Outbox;
@@ -16,7 +17,7 @@ import java.util.List;
 
 /**
  * Sends the leader's log to its followers (§3.5) from the cache or from disk, and offers a snapshot
- * if the next entry has been compacted.
+ * if the next entry has been compacted or is the first.
  *
  * <p>While many groups of its loop write, a leader sends small appends at once only to a quorum. A
  * follower whose last acknowledgement came after the commit gets its entries in one append with the
@@ -42,6 +43,7 @@ public final class Replicator {
     private final Outbox outbox;
     private final LogView log;
     private final CommitQueue commits;
+    private final SnapshotCatalog snapshots;
     private final SnapshotRole role;
     private final ProgressTracker followers;
     private final WitnessReplication witnesses;
@@ -55,6 +57,7 @@ public final class Replicator {
             Outbox outbox,
             LogView log,
             CommitQueue commits,
+            SnapshotCatalog snapshots,
             SnapshotRole role,
             ProgressTracker followers,
             WitnessReplication witnesses) {
@@ -63,6 +66,7 @@ public final class Replicator {
         this.outbox = outbox;
         this.log = log;
         this.commits = commits;
+        this.snapshots = snapshots;
         this.role = role;
         this.followers = followers;
         this.witnesses = witnesses;
@@ -149,7 +153,7 @@ public final class Replicator {
     private void replicateTo(Progress follower) {
         boolean wasDeferred = follower.isDeferred();
         follower.deferred(false);
-        if (follower.next() <= log.base().index()) {
+        if (follower.next() <= log.base().index() || startsFromSnapshot(follower)) {
             role.offerSnapshot(follower.replica);
             return;
         }
@@ -172,6 +176,17 @@ public final class Replicator {
                 outbox.add(new Effect.Load(from, env.options().maxAppendBytes()));
             }
         }
+    }
+
+    /**
+     * The snapshot may hold imported data that no entry has, so an empty replica must not replay
+     * the log instead. One with a durable state machine asks for a snapshot by itself.
+     */
+    private boolean startsFromSnapshot(Progress follower) {
+        return follower.next() == 1
+                && !snapshots.isEmpty()
+                && !follower.replica.isWitness()
+                && env.durableState() == null;
     }
 
     private void sendEntries(Progress follower, List<Entry> ofLog) {

@@ -126,6 +126,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
                         state.outbox,
                         state.log,
                         state.commits,
+                        state.snapshots,
                         roles,
                         followers,
                         witnesses);

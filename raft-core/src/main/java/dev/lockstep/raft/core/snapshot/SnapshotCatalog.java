@@ -132,7 +132,7 @@ public final class SnapshotCatalog {
                 one -> !one.lost && one.position().equals(rest.position()) ? new Held(rest) : one);
     }
 
-    boolean isEmpty() {
+    public boolean isEmpty() {
         return held.isEmpty();
     }
 

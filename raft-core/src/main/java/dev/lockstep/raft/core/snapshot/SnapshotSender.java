@@ -51,7 +51,7 @@ public final class SnapshotSender {
     /** Offers a snapshot to a follower whose next entry has been compacted. */
     public void offer(Progress follower, Iterable<Progress> others) {
         if (follower.mayBeOffered(env.now(), env.electionTimeoutNanos() / 2)) {
-            long base = log.base().index();
+            long base = Math.max(1, log.base().index()); // see Replicator.startsFromSnapshot
             SnapshotCatalog.Held newest = snapshots.newest();
             SnapshotCatalog.Held whole = snapshots.newestFull(base);
             LogPosition position = (whole == null ? newest : whole).position();
