@@ -104,8 +104,10 @@ public final class RaftHost extends HostOperations implements AutoCloseable {
      *     added later, the nodes from which to learn about the group
      * @param machine a state machine in its initial state, used by this replica only
      * @return the group, immediately
-     * @throws IllegalArgumentException if {@code initialVoters} contains no peer, or contains both
-     *     this host and a node that is not a peer
+     * @throws IllegalArgumentException if the group is not stored here, and {@code initialVoters}
+     *     contains no known node, or both this host and an unknown one. A node is known if it is a
+     *     peer, has joined the cluster, or has an address in the {@link PeerResolver}, which this
+     *     method may call
      * @throws IllegalStateException if the group is already open or this host is closed
      */
     public RaftGroup open(String group, List<NodeId> initialVoters, StateMachine machine) {

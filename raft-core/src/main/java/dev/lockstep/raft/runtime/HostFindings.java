@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.runtime.capability.CapabilityTable;
 import dev.lockstep.raft.runtime.group.GroupHandle;
+import dev.lockstep.raft.runtime.health.AddressCheck;
 import dev.lockstep.raft.runtime.health.CertificateCheck;
 import dev.lockstep.raft.runtime.health.ComparisonCheck;
 import dev.lockstep.raft.runtime.health.FaultCheck;
@@ -57,6 +58,7 @@ public final class HostFindings {
     private final Refusals refusals;
     private final CapabilityTable capabilities;
     private final WitnessCheck witnesses;
+    private final Runnable lookUpAddresses;
     private final VolumeCheck volumes;
     private final StoreCheck stores;
     private final List<Supplier<List<HostFinding>>> sources = new CopyOnWriteArrayList<>();
@@ -70,7 +72,8 @@ public final class HostFindings {
             OptionChanger options,
             Refusals refusals,
             CapabilityTable capabilities,
-            WitnessCheck witnesses) {
+            WitnessCheck witnesses,
+            Runnable lookUpAddresses) {
         this.self = store.identity().node();
         this.transport = transport;
         this.clock = clock;
@@ -79,6 +82,7 @@ public final class HostFindings {
         this.refusals = refusals;
         this.capabilities = capabilities;
         this.witnesses = witnesses;
+        this.lookUpAddresses = lookUpAddresses;
         volumes = new VolumeCheck("lockstep-" + self + "-volumes", store::volumes);
         stores = new StoreCheck("lockstep-" + self + "-stores", this::views, store::volumes);
         ports.add(
@@ -221,6 +225,9 @@ public final class HostFindings {
                         ? HostFinding.notChecked(ReadinessCheck.NAME, "no group is open")
                         : HostFinding.ok(ReadinessCheck.NAME, "all groups are ready"));
         all.addAll(MemberChecks.connections(members.values(), self, inspector.connectedPeers()));
+        if (all.addAll(AddressCheck.run(members, self, capabilities::lacksAddress))) {
+            lookUpAddresses.run(); // the resolver may have learned them meanwhile
+        }
         all.addAll(MemberChecks.voters(members, managed));
         all.addAll(MemberChecks.soleVoters(members, inspector.connectedPeers()));
         all.addAll(witnesses.findings(members, inspector.connectedPeers()));

@@ -205,7 +205,8 @@ public final class HostInspector {
                     needed.test(group.group())
                             && !optional.test(group.group())
                             && !scope.isUninvolved(group)
-                            && !scope.isMoving(group);
+                            && !scope.isMoving(group)
+                            && !scope.isBeingCreated(group);
             String cause = counts ? notReady(group, maxUnapplied) : null;
             if (cause != null && notReady.size() < MAX_REASONS) {
                 notReady.add("group " + group.group() + " " + cause);

@@ -26,12 +26,14 @@ import dev.lockstep.raft.runtime.monitor.GuardedMetrics;
 import dev.lockstep.raft.runtime.monitor.MetricsListener;
 import dev.lockstep.raft.runtime.monitor.RecentErrors;
 import dev.lockstep.raft.runtime.monitor.ResourceReports;
+import dev.lockstep.raft.runtime.opening.FounderCheck;
 import dev.lockstep.raft.runtime.opening.GroupCensus;
 import dev.lockstep.raft.runtime.opening.GroupOpener;
 import dev.lockstep.raft.runtime.opening.GroupOptions;
 import dev.lockstep.raft.runtime.opening.HostGroups;
 import dev.lockstep.raft.runtime.opening.LoopPlacement;
 import dev.lockstep.raft.runtime.opening.OptionChanger;
+import dev.lockstep.raft.runtime.opening.UnlistedHosts;
 import dev.lockstep.raft.runtime.queue.ApplyLoops;
 import dev.lockstep.raft.runtime.queue.QueryLoops;
 import dev.lockstep.raft.runtime.replica.Replica;
@@ -181,6 +183,14 @@ public final class HostRuntime {
         Map<Long, GroupHandle> open = new ConcurrentHashMap<>();
         boolean hasGroups = !store.replicas().isEmpty();
         listeners.add(new RoleQueries(store.identity(), open, this::firstLoop, hasGroups));
+        UnlistedHosts unlisted =
+                new UnlistedHosts(
+                        store.identity().node(),
+                        parts.peers(),
+                        transport,
+                        this::lookUp,
+                        nodes -> attributes().advertiseUnresolved(nodes));
+        listeners.add(unlisted);
         if (metrics != RaftMetrics.NONE) {
             listeners.add(new MetricsListener(store.identity().node(), metrics));
         }
@@ -254,6 +264,12 @@ public final class HostRuntime {
                 new HostGroups(
                         open,
                         parts.peers().nodes(),
+                        new FounderCheck(
+                                parts.peers().nodes(),
+                                store,
+                                unlisted,
+                                () -> firstLoop().peers().connected(),
+                                capabilities::hasSeen),
                         parts.options(),
                         random,
                         callbacks,
@@ -342,7 +358,8 @@ public final class HostRuntime {
                         optionChanger,
                         refusals,
                         capabilities,
-                        witnessCheck);
+                        witnessCheck,
+                        unlisted::lookUpMembers);
         Runnable report =
                 new FailureReporter(self.node(), failStop, groups, listener, this::groupsHalted);
         if (workers.canStall()) {
@@ -367,6 +384,17 @@ public final class HostRuntime {
 
     public FailStop failStop() {
         return failStop;
+    }
+
+    /** A resolver may hang, so it gets a thread for which nothing waits. */
+    private void lookUp(Runnable task) {
+        if (workers.canStall()) {
+            Thread thread = new Thread(task, "lockstep-" + store.identity().node() + "-addresses");
+            thread.setDaemon(true);
+            thread.start();
+        } else {
+            task.run();
+        }
     }
 
     private CoreLoop firstLoop() {

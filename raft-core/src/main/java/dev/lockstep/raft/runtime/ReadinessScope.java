@@ -87,6 +87,11 @@ final class ReadinessScope {
                 && (view.lacksRecord() || view.configuration() != null);
     }
 
+    /** Returns whether the group is being created, while the host serves. */
+    boolean isBeingCreated(GroupHandle group) {
+        return serves && group.view().isBeingCreated();
+    }
+
     /** Returns whether the replica is arriving or has been removed, while the host serves. */
     boolean isMoving(GroupHandle group) {
         GroupView view = group.view();

@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 public interface PeerResolver {
     /**
      * Returns a node's address. Called before each connection attempt, including for unlisted nodes
-     * that have connected to this host. It is also called for this host, which advertises its
-     * address: at startup, and before each attempt, because that address may change.
+     * that have connected to this host, or are members or initial voters of its groups. It is also
+     * called for this host, which advertises its address: at startup, and before each attempt,
+     * because that address may change.
      *
      * @return a host name or IP address with a port, or {@code null} if unknown, in which case the
      *     address that the node advertised, if any, is used

@@ -39,6 +39,19 @@ public interface Transport extends AutoCloseable {
     void start(HostIdentity identity, Peers peers, Receiver receiver) throws IOException;
 
     /**
+     * Starts connecting to a node that is not among the peers, as to those that are. The host asks
+     * for the members and initial voters of its groups, and may ask again. The node's address comes
+     * from the {@link PeerResolver}. Must be thread-safe and must not block.
+     *
+     * @return {@code false} (the default) if the transport does not connect to unlisted nodes. They
+     *     then reach this host only by connecting to it
+     * @since 0.8
+     */
+    default boolean connect(NodeId node) {
+        return false;
+    }
+
+    /**
      * Returns the event loop on which the receiver is called, or {@code null} if the transport
      * shares none. The host uses it as a core loop to avoid a thread hand-off per message. The
      * transport owns the loop, which is valid from {@link #start} until {@link #close}.

@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -115,6 +116,16 @@ public final class AttributeExchange {
         }
     }
 
+    /** Advertises the members of its groups that this host could not dial after a restart. */
+    public synchronized void advertiseUnresolved(Set<NodeId> nodes) {
+        Set<String> names = new TreeSet<>();
+        nodes.forEach(node -> names.add(node.value()));
+        if (!names.equals(table.own().unresolved())) {
+            table.setOwn(table.own().withUnresolved(names));
+            loop.post(this::announce);
+        }
+    }
+
     /** Sets the listener for the connected hosts' timeouts, before the transport starts. */
     public void onPeerTimeouts(Consumer<PeerTimeouts> listener) {
         timeoutsListener = listener;
@@ -159,7 +170,8 @@ public final class AttributeExchange {
         table.setOwn(
                 HostCapabilities.of(
                                 own, MemberCapabilities.CURRENT_LEVEL, loop.budget().limitBytes())
-                        .withSchemas(table.own().schemas()));
+                        .withSchemas(table.own().schemas())
+                        .withUnresolved(table.own().unresolved()));
     }
 
     /** Returns the known attributes of a host, which may be this one. */

@@ -287,6 +287,16 @@ public final class CapabilityTable implements MemberReleases {
         return null;
     }
 
+    /** Returns whether this host or one of its peers has ever been connected to the node. */
+    public boolean hasSeen(NodeId node) {
+        return observations.containsKey(node);
+    }
+
+    /** Returns whether a host has said that it could not dial another after a restart. */
+    public boolean lacksAddress(NodeId host, NodeId other) {
+        return of(host).unresolved().contains(other.value());
+    }
+
     /** Returns each member's feature level, or none if the members are not certain. */
     public Map<NodeId, Integer> featureLevels(@Nullable Configuration members) {
         Map<NodeId, Integer> levels = new TreeMap<>();

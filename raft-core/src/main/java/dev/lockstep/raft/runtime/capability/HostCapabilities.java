@@ -2,8 +2,11 @@ package dev.lockstep.raft.runtime.capability;
 
 import dev.lockstep.raft.runtime.request.CommandSizeLimit;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +33,7 @@ record HostCapabilities(Map<String, String> values) {
 
     private static final String SCHEDULE = SUPPORTS + "schedule";
 
+    private static final String UNRESOLVED = SUPPORTS + "unresolved";
     private static final String URGENT_WHOLE = SUPPORTS + "urgent-whole";
 
     private static final String ZONE = SUPPORTS + "zone";
@@ -100,6 +104,18 @@ record HostCapabilities(Map<String, String> values) {
     HostCapabilities withSchemas(String text) {
         Map<String, String> all = new TreeMap<>(values);
         all.compute(COMMANDS, (key, old) -> text.isEmpty() ? null : text);
+        return new HostCapabilities(all);
+    }
+
+    /** Returns the names of the members that the host could not dial after a restart. */
+    Set<String> unresolved() {
+        String text = values.get(UNRESOLVED);
+        return text == null ? Set.of() : new TreeSet<>(List.of(text.split(",", -1)));
+    }
+
+    HostCapabilities withUnresolved(Set<String> nodes) {
+        Map<String, String> all = new TreeMap<>(values);
+        all.compute(UNRESOLVED, (key, old) -> nodes.isEmpty() ? null : String.join(",", nodes));
         return new HostCapabilities(all);
     }
 

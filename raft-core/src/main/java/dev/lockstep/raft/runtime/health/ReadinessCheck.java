@@ -36,10 +36,15 @@ public final class ReadinessCheck {
             boolean drained) {
         Map<String, List<String>> byCause = new TreeMap<>();
         List<String> pending = new ArrayList<>();
+        List<String> created = new ArrayList<>();
         groups.forEach(
                 (name, view) -> {
                     if (view.isPending() || view.awaitsVoters()) {
                         pending.add(name);
+                    } else if (view.isBeingCreated()) {
+                        if (view.roleView().fault() == null) {
+                            created.add(name);
+                        }
                     } else if (view.roleView().fault() == null && !view.hasFailedComparison()) {
                         String cause = notReady.apply(name);
                         if (cause != null) {
@@ -60,6 +65,15 @@ public final class ReadinessCheck {
                                             + " is pending until the other nodes have opened it",
                                     "Finish the deployment that opens the group on every node.")
                             .inGroup(pending.get(0)));
+        }
+        if (!created.isEmpty()) {
+            findings.add(
+                    HostFinding.warning(
+                                    NAME,
+                                    subject(created)
+                                            + " is being created, which needs all its initial voters",
+                                    "Start any initial voter that is down, and open the group there.")
+                            .inGroup(created.get(0)));
         }
         if (drained) {
             findings.add(

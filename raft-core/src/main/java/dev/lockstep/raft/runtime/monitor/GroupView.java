@@ -31,6 +31,13 @@ import org.jspecify.annotations.Nullable;
  * thread writes the applied index.
  */
 public final class GroupView {
+    private enum Creation {
+        NONE,
+        /** The replica is loading, and may turn out to be stored. */
+        POSSIBLE,
+        BEGUN
+    }
+
     private static final AtomicLongFieldUpdater<GroupView> LAST_INDEX =
             AtomicLongFieldUpdater.newUpdater(GroupView.class, "lastIndex");
     private static final AtomicLongFieldUpdater<GroupView> COMMIT_INDEX =
@@ -49,6 +56,7 @@ public final class GroupView {
     private volatile Set<NodeId> removed = Set.of();
     private volatile boolean lacksRecord;
     private volatile boolean pending;
+    private volatile Creation creation = Creation.NONE;
     private volatile boolean mayAwaitVoters = true;
     private volatile boolean hasUnopenedVoters;
     private volatile long lastIndex;
@@ -127,14 +135,33 @@ public final class GroupView {
                         || fault.code() == Fault.Code.AMNESIA);
     }
 
-    /** Ends {@link #isPending}, which outlasts bootstrap. Thread-safe once there is a history. */
+    /** Records that a host which serves other groups opens this one as an initial voter. */
+    public void mayBeCreated() {
+        creation = Creation.POSSIBLE;
+    }
+
+    /**
+     * Returns whether the group is being created on a host that served before, whether or not the
+     * other hosts have confirmed that it is new. A fault ends that.
+     */
+    public boolean isBeingCreated() {
+        Fault fault = roleView.fault();
+        return creation != Creation.NONE
+                && (fault == null || fault.code() == Fault.Code.FOUNDING_WAITS);
+    }
+
+    /**
+     * Ends {@link #isPending} and {@link #isBeingCreated}, which outlast bootstrap. Thread-safe
+     * once there is a history.
+     */
     public void endNew() {
+        creation = Creation.NONE;
         pending = false;
     }
 
     /** Also ends {@link #awaitsVoters} for good. */
     public void endPending() {
-        pending = false;
+        endNew();
         mayAwaitVoters = false;
     }
 
@@ -300,6 +327,9 @@ public final class GroupView {
             initial = founding != null && founding.complete() ? founding.initial() : null;
             if (history == null) {
                 pending = core.isPending();
+            }
+            if (creation == Creation.POSSIBLE) {
+                creation = history == null ? Creation.BEGUN : Creation.NONE;
             }
         }
         if (mayAwaitVoters) {

@@ -46,13 +46,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Opens, looks up and removes the groups of a host. Thread-safe. */
 public final class HostGroups {
-    private static final Logger LOG = LoggerFactory.getLogger(HostGroups.class);
-
     /**
      * How long a replica that is no initial voter is taken for new without a leader's word. It
      * covers an election.
@@ -64,8 +60,7 @@ public final class HostGroups {
 
     private final List<NodeId> nodes;
 
-    /** The configured founders that are not peers. Each is logged once, not once per group. */
-    private final Set<NodeId> unknownFounders = ConcurrentHashMap.newKeySet();
+    private final FounderCheck founderCheck;
 
     /** The initial voters of the group opened last, which the next group shares if it can. */
     private volatile List<NodeId> lastVoters = List.of();
@@ -105,6 +100,7 @@ public final class HostGroups {
     public HostGroups(
             Map<Long, GroupHandle> open,
             List<NodeId> nodes,
+            FounderCheck founderCheck,
             GroupOptions options,
             SplittableRandom random,
             Callbacks callbacks,
@@ -118,6 +114,7 @@ public final class HostGroups {
             GroupOpener opener) {
         this.open = open;
         this.nodes = nodes;
+        this.founderCheck = founderCheck;
         this.options = options;
         this.random = random;
         this.callbacks = callbacks;
@@ -199,19 +196,19 @@ public final class HostGroups {
     /**
      * Opens a replica of a group with the given initial voters.
      *
-     * @throws IllegalArgumentException if the list names no peer, or names both this host and a
-     *     node that is not a peer
+     * @throws IllegalArgumentException if the list names no known node, or names both this host and
+     *     an unknown node
      * @throws IllegalStateException if the group is already open or the host is closed
      */
     public GroupHandle open(GroupId group, List<NodeId> founders, StateMachine machine) {
         return open(group, founders, FounderSource.CONFIGURED, machine);
     }
 
-    /** Opens a replica whose members a manager decides. Only its founders must be peers. */
+    /** Opens a replica whose members a manager decides. Only its founders must be known. */
     public GroupHandle openManaged(GroupId group, List<NodeId> named, StateMachine machine) {
         List<NodeId> founders =
                 named.isEmpty() || named.contains(store.identity().node())
-                        ? checkedFounders(group, named)
+                        ? founderCheck.check(group, named)
                         : List.copyOf(named);
         return start(group, founders, FounderSource.CONFIGURED, machine, true);
     }
@@ -223,36 +220,7 @@ public final class HostGroups {
 
     private GroupHandle open(
             GroupId group, List<NodeId> named, FounderSource source, StateMachine machine) {
-        return start(group, checkedFounders(group, named), source, machine, false);
-    }
-
-    private List<NodeId> checkedFounders(GroupId group, List<NodeId> named) {
-        // A host that is not a founder never bootstraps, so it needs no founder that has left.
-        List<NodeId> founders =
-                named.contains(store.identity().node())
-                        ? named
-                        : named.stream().filter(nodes::contains).toList();
-        if (founders.isEmpty() || !nodes.containsAll(founders)) {
-            throw new IllegalArgumentException(
-                    "the founders (initial voters) of group "
-                            + group
-                            + " must be a non-empty subset of the peers "
-                            + nodes
-                            + ": "
-                            + named);
-        }
-        for (NodeId founder : named) {
-            if (!nodes.contains(founder) && unknownFounders.add(founder)) {
-                LOG.warn(
-                        "Ignoring founder {} of group {}: it is not among the peers {}."
-                                + " That is harmless if it has left the cluster; otherwise correct"
-                                + " the founders or the peers",
-                        founder,
-                        group,
-                        nodes);
-            }
-        }
-        return founders;
+        return start(group, founderCheck.check(group, named), source, machine, false);
     }
 
     private GroupHandle start(
@@ -323,7 +291,9 @@ public final class HostGroups {
             hasServed = hasServed || servesItsGroups();
             if (hasServed) {
                 view.participation().addedToServingHost();
-                if (!founders.contains(store.identity().node())) {
+                if (founders.contains(store.identity().node())) {
+                    view.mayBeCreated();
+                } else {
                     long nanos = groupOptions.electionTimeout().toNanos();
                     view.participation()
                             .presumeNewUntil(

@@ -95,7 +95,10 @@ public final class NewGroups {
             references.add(group);
         }
         waiting.put(group, new Waiting(loop.clock().nanoTime(), source != FounderSource.ANNOUNCED));
-        if (!polling && (awaitsVoters || references.size() > (isReference ? 1 : 0))) {
+        if (!polling
+                && (awaitsVoters
+                        || group.view().isBeingCreated()
+                        || references.size() > (isReference ? 1 : 0))) {
             polling = true;
             loop.post(this::poll);
         }

@@ -54,6 +54,11 @@ final class SeverableTransport implements Transport {
     }
 
     @Override
+    public boolean connect(NodeId peer) {
+        return carrier.connect(peer);
+    }
+
+    @Override
     public @Nullable EventLoop loop() {
         return carrier.loop();
     }

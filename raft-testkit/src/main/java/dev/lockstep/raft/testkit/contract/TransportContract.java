@@ -215,6 +215,14 @@ public abstract class TransportContract {
     }
 
     @Test
+    void unlistedNodeIsDialedOnRequest() throws Exception {
+        hosts().start(N2, hosts().peers(N2));
+        Endpoint sender = hosts().start(N1, new Peers(List.of(N1), hosts()::address));
+        Assumptions.assumeTrue(sender.transport.connect(N2), "connect is not implemented");
+        hosts().drain(sender, N2, "connect must dial the address that the PeerResolver returns");
+    }
+
+    @Test
     void failedLookupIsRetried() throws Exception {
         AtomicInteger lookups = new AtomicInteger();
         PeerResolver resolver =

@@ -69,6 +69,11 @@ public final class SimulatedTransport implements Transport {
     }
 
     @Override
+    public boolean connect(NodeId peer) {
+        return true; // the network connects all hosts
+    }
+
+    @Override
     public @Nullable EventLoop loop() {
         return lendsLoop ? loop : null;
     }

@@ -218,6 +218,12 @@ public final class NettyTransport implements Transport {
         return started().send(to, envelope);
     }
 
+    /** {@inheritDoc} Returns {@code false} if the options admit listed peers only. */
+    @Override
+    public boolean connect(NodeId node) {
+        return started().connect(node);
+    }
+
     @Override
     public long maxMessageBytes() {
         return options.maxFrameBytes();

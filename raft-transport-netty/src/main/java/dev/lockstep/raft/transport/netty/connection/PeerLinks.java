@@ -19,9 +19,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outbound links to all peers: those in the peer list, and unlisted ones that connected or were
- * reported by a peer. Confined to the event loop, except for {@link #to}, {@link #delay} and {@link
- * #linger}.
+ * The outbound links to all peers: those in the peer list, and unlisted ones that connected, were
+ * reported by a peer or are wanted by the host. Confined to the event loop, except for {@link #to},
+ * {@link #delay} and {@link #linger}.
  */
 final class PeerLinks {
     /** Bounded, because without TLS each connection can claim a new node id. */
@@ -89,6 +89,13 @@ final class PeerLinks {
         }
     }
 
+    /** Dials a node for which the host has asked, unless it has a link already. */
+    void dialUnlisted(NodeId node) {
+        if (!byNode.containsKey(node) && !node.equals(host.self.node()) && mayAddUnlisted()) {
+            add(node).dial();
+        }
+    }
+
     /**
      * Dials back a peer that completed an inbound handshake.
      *
@@ -117,11 +124,15 @@ final class PeerLinks {
             if (!other.node().equals(host.self.node())) {
                 PeerLink known = byNode.get(other.node());
                 PeerLink link = known == null ? addUnlisted(other) : known;
-                if (link != null) {
-                    link.candidates().addReported(other);
+                if (link == null) {
+                    continue;
                 }
-                if (link != null && known == null) {
+                boolean isNews = link.address() == null && !peers.nodes().contains(link.peer());
+                link.candidates().addReported(other);
+                if (known == null) {
                     link.dial();
+                } else if (isNews) {
+                    link.skipBackoff();
                 }
             }
         }
@@ -129,9 +140,7 @@ final class PeerLinks {
 
     /** Returns the new link, or null if no unlisted peer may be added. */
     private @Nullable PeerLink addUnlisted(PeerAddress at) {
-        if (host.closed
-                || host.options.listedPeersOnly()
-                || (byNode.size() >= peers.nodes().size() + MAX_UNLISTED && !evictOne())) {
+        if (!mayAddUnlisted()) {
             return null;
         }
         TransportLog.LOG.info(
@@ -139,6 +148,12 @@ final class PeerLinks {
                 host.self.node(),
                 at);
         return add(at.node());
+    }
+
+    private boolean mayAddUnlisted() {
+        return !host.closed
+                && !host.options.listedPeersOnly()
+                && (byNode.size() < peers.nodes().size() + MAX_UNLISTED || evictOne());
     }
 
     /** Evicts the oldest unlisted peer that is disconnected. Returns false if there is none. */

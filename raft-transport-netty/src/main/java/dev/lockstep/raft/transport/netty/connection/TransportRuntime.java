@@ -248,6 +248,16 @@ public final class TransportRuntime {
         return queued;
     }
 
+    public boolean connect(NodeId node) {
+        if (host.options.listedPeersOnly()) {
+            return false;
+        }
+        if (links.to(node) == null) {
+            host.onLoop(() -> links.dialUnlisted(node));
+        }
+        return true;
+    }
+
     public void flush() {
         if (coreLoop.inLoop()) {
             links.flush();
