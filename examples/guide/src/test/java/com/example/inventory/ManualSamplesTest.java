@@ -25,7 +25,13 @@ class ManualSamplesTest {
                                 "examples/counter/src",
                                 "examples/scheduler/src",
                                 "examples/shards/src"));
-        String manual = read(".md", "README.md", "docs/guides", "docs/operations");
+        String manual =
+                read(
+                        ".md",
+                        "README.md",
+                        "docs/guides",
+                        "docs/operations",
+                        "docs/reference/migration.md");
         List<String> blocks = BLOCK.matcher(manual).results().map(block -> block.group(1)).toList();
 
         assertThat(blocks)
