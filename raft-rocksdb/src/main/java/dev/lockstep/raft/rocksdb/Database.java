@@ -6,6 +6,7 @@ import dev.lockstep.raft.spi.StoreFullException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -45,8 +46,9 @@ import org.rocksdb.WriteBatch;
  * each {@link TableRecord} and {@link RowEvidence} under {@code table-record/NAME}, and under
  * {@code recorded-hash} the hash of the rows that those records cover. Lockstep 0.5 writes rows
  * without either, which makes the two hashes differ. {@link #sync} uses {@code flush-mark}, and
- * {@code deleted-bytes} has the two 8-byte numbers of {@link DeletedBytes}. Only the key of a note
- * may have 8 bytes.
+ * {@code deleted-bytes} has the two 8-byte numbers of {@link DeletedBytes}. Lockstep 0.7 updates
+ * neither those nor {@code counted-mark}, a copy of the flush mark. Only the key of a note may have
+ * 8 bytes.
  */
 final class Database {
     private static final byte[] METADATA = "lockstep".getBytes(StandardCharsets.UTF_8);
@@ -58,6 +60,7 @@ final class Database {
 
     private static final byte[] FLUSH_MARK = "flush-mark".getBytes(StandardCharsets.UTF_8);
     private static final byte[] DELETED_BYTES = "deleted-bytes".getBytes(StandardCharsets.UTF_8);
+    private static final byte[] COUNTED_MARK = "counted-mark".getBytes(StandardCharsets.UTF_8);
     private static final String TABLE_RECORD = "table-record/";
     private static final String LOCK_HELD = "(?s)(?!.*While open).*LOCK:.*";
 
@@ -240,8 +243,14 @@ final class Database {
         try {
             Optional<byte[]> stored =
                     call(() -> Optional.ofNullable(db.get(metadata, DELETED_BYTES)));
+            boolean isCurrent =
+                    call(
+                            () ->
+                                    Arrays.equals(
+                                            db.get(metadata, FLUSH_MARK),
+                                            db.get(metadata, COUNTED_MARK)));
             compactor.add(
-                    stored.isPresent()
+                    stored.isPresent() && isCurrent
                             ? DeletedBytes.decode(stored.get())
                             : files().guessDeleted());
             compactor.onFlushed();
@@ -256,6 +265,10 @@ final class Database {
 
     StoredFiles files() throws IOException {
         return call(() -> StoredFiles.of(db));
+    }
+
+    long usableBytes() throws IOException {
+        return Files.getFileStore(path).getUsableSpace();
     }
 
     boolean isInFiles(byte[] key) {
@@ -329,7 +342,9 @@ final class Database {
             run(
                     () -> {
                         try (WriteBatch mark = new WriteBatch()) {
-                            mark.put(metadata, FLUSH_MARK, Payload.of(written + 1).toByteArray());
+                            byte[] number = Payload.of(written + 1).toByteArray();
+                            mark.put(metadata, FLUSH_MARK, number);
+                            mark.put(metadata, COUNTED_MARK, number);
                             writer.write(mark);
                         }
                     });

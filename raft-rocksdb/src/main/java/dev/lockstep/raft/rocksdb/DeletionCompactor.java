@@ -27,6 +27,9 @@ final class DeletionCompactor {
     /** About 0.2 s of scans, which is as long as the flush of a full write buffer takes. */
     private static final long STEPS_PER_CHECK = 500_000;
 
+    /** A write buffer and a segment of the Raft log, which may share the volume. */
+    private static final long RESERVE_BYTES = 128 << 20;
+
     private static final long BUSY_POLL_NANOS = 50_000_000;
 
     /** One thread for all stores, like RocksDB's own for compactions. It ends when it is idle. */
@@ -53,6 +56,10 @@ final class DeletionCompactor {
     private @Nullable KeyRange scanned;
     private long steps;
     private long nextCheckSteps = STEPS_PER_CHECK;
+    private long stepsSinceSync;
+
+    /** What compactions for scans have read since the last sync interval without slow scans. */
+    private long spentBytes;
 
     DeletionCompactor(Database database) {
         this.database = database;
@@ -75,6 +82,7 @@ final class DeletionCompactor {
     synchronized void onScan(KeyRange range, long moreSteps) {
         scanned = scanned == null ? range : scanned.span(range);
         steps += moreSteps;
+        stepsSinceSync += moreSteps;
         if (steps >= nextCheckSteps) {
             nextCheckSteps = Long.MAX_VALUE;
             KeyRange checked = scanned;
@@ -85,6 +93,10 @@ final class DeletionCompactor {
     /** Starts a check of the disk. Call it after an open or a sync. */
     void onFlushed() {
         mayFlushForScans.set(true);
+        synchronized (this) {
+            spentBytes = stepsSinceSync < STEPS_PER_CHECK ? 0 : spentBytes;
+            stepsSinceSync = 0;
+        }
         if (isDiskCheckQueued.compareAndSet(false, true)) {
             inBackground(this::checkDisk);
         }
@@ -109,29 +121,32 @@ final class DeletionCompactor {
     }
 
     private void checkScans(KeyRange range) throws IOException {
-        boolean isCompacted = false;
         try {
             if (database.bufferedDeletions() > 0 && mayFlushForScans.getAndSet(false)) {
                 database.flush(true);
             }
-            if (WASTE_DIVISOR * wasteOfScans() >= database.files().bytesToCompact(range)) {
+            long cost = database.files().bytesToCompact(range);
+            if (WASTE_DIVISOR * wasteOfScans() >= cost) {
                 compact(range);
-                isCompacted = true;
+                onCompactedForScans(cost);
             }
         } finally {
-            onScansChecked(isCompacted);
+            onScansChecked();
         }
     }
 
+    /** Scans must first make up for earlier compactions that new deletions have undone. */
     private synchronized long wasteOfScans() {
-        return steps * BYTES_PER_STEP;
+        return steps * BYTES_PER_STEP - spentBytes;
     }
 
-    private synchronized void onScansChecked(boolean isCompacted) {
-        if (isCompacted) {
-            scanned = null;
-            steps = 0;
-        }
+    private synchronized void onCompactedForScans(long cost) {
+        scanned = null;
+        steps = 0;
+        spentBytes += cost;
+    }
+
+    private synchronized void onScansChecked() {
         nextCheckSteps = steps + STEPS_PER_CHECK;
     }
 
@@ -148,8 +163,15 @@ final class DeletionCompactor {
 
     private boolean tryCompact(int level, StoredFiles.File file) throws IOException {
         StoredFiles files = database.files();
-        return !files.contains(level, file)
-                || database.tryCompact(file.name(), files.levelAfter(level));
+        if (!files.contains(level, file)) {
+            return true;
+        }
+        // The output can be as large as the input, and a full disk would stop all writes.
+        long input = files.diskBytesOfStep(level, file);
+        if (database.usableBytes() < input + Math.min(input, RESERVE_BYTES)) {
+            throw new IOException("too little free space to rewrite " + input + " bytes");
+        }
+        return database.tryCompact(file.name(), files.levelAfter(level));
     }
 
     private interface Check {
@@ -162,7 +184,7 @@ final class DeletionCompactor {
                     try {
                         check.run();
                     } catch (IOException | IllegalStateException ignored) {
-                        // The disk is full or the database is closed. A later check tries again.
+                        // Space is short or the database is closed. A later check tries again.
                         // Corruption has been recorded.
                     }
                 });

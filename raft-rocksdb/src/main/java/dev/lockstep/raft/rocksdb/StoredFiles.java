@@ -6,18 +6,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.rocksdb.LevelMetaData;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileMetaData;
 import org.rocksdb.TableProperties;
 
-/** The table files of a database's rows at one moment, by level. Sizes are before compression. */
+/**
+ * The table files of a database's rows at one moment, by level. Sizes are before compression,
+ * except those on disk.
+ */
 record StoredFiles(List<List<File>> levels) {
     /** The sequence number and type that follow each key in a file. */
     private static final int KEY_TRAILER_BYTES = 8;
 
-    record File(String name, KeyRange keys, long entries, long deletions, long bytes) {
+    record File(
+            String name, KeyRange keys, long entries, long deletions, long bytes, long diskBytes) {
         boolean overlaps(KeyRange range) {
             return !keys.intersect(range).isEmpty();
         }
@@ -58,7 +63,8 @@ record StoredFiles(List<List<File>> levels) {
                 new KeyRange(file.smallestKey(), KeyRange.successor(file.largestKey())),
                 entries,
                 counts.getNumDeletions(),
-                counts.getRawKeySize() - KEY_TRAILER_BYTES * entries + counts.getRawValueSize());
+                counts.getRawKeySize() - KEY_TRAILER_BYTES * entries + counts.getRawValueSize(),
+                file.size());
     }
 
     int lastLevel() {
@@ -76,6 +82,15 @@ record StoredFiles(List<List<File>> levels) {
 
     boolean contains(int level, File file) {
         return levels.get(level).stream().anyMatch(each -> each.name().equals(file.name()));
+    }
+
+    /** Returns the size on disk of the files that a move of one file to the next level rewrites. */
+    long diskBytesOfStep(int level, File file) {
+        List<File> moving = level == 0 ? levels.get(0) : List.of(file);
+        KeyRange keys = moving.stream().map(File::keys).reduce(file.keys(), KeyRange::span);
+        Stream<File> below =
+                levels.get(levelAfter(level)).stream().filter(each -> each.overlaps(keys));
+        return Stream.concat(moving.stream(), below).distinct().mapToLong(File::diskBytes).sum();
     }
 
     long deletions() {

@@ -17,9 +17,12 @@ import java.util.function.ObjLongConsumer;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.RocksDB;
@@ -100,7 +103,7 @@ class DeletedRowsTest {
     }
 
     /** The thread ends once it has no work. */
-    private static void awaitChecks() {
+    static void awaitChecks() {
         awaitBackgroundWork()
                 .until(
                         () ->
@@ -137,8 +140,10 @@ class DeletedRowsTest {
         }
     }
 
-    @Test
-    void purgeOfAnEarlierReleaseFreesItsSpaceAtTheOpen() throws Exception {
+    /** After a rollback, the earlier release has left the count as it was. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void purgeOfAnEarlierReleaseFreesItsSpaceAtTheOpen(boolean afterRollback) throws Exception {
         try (var machine = withDocuments()) {
             purge(machine);
         }
@@ -151,7 +156,12 @@ class DeletedRowsTest {
                                 new ColumnFamilyDescriptor("lockstep".getBytes(UTF_8))),
                         families)) {
             assertThat(db.get(families.get(1), "deleted-bytes".getBytes(UTF_8))).hasSize(16);
-            db.delete(families.get(1), "deleted-bytes".getBytes(UTF_8));
+            if (afterRollback) {
+                db.put(families.get(1), "deleted-bytes".getBytes(UTF_8), new byte[16]);
+                db.put(families.get(1), "flush-mark".getBytes(UTF_8), new byte[8]);
+            } else {
+                db.delete(families.get(1), "deleted-bytes".getBytes(UTF_8));
+            }
         }
         assertThat(tableBytes()).isGreaterThan(3_000_000);
 
@@ -209,6 +219,34 @@ class DeletedRowsTest {
                                 return database.bufferedDeletions() + database.files().deletions()
                                         == 0;
                             });
+        } finally {
+            database.close();
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void scansThatNewDeletionsKeepSlowCauseEverFewerRewrites() throws IOException {
+        try (var machine = ScriptedMachine.opened(root)) {
+            change(machine, 10_000, (tx, id) -> tx.put(DOCUMENTS, id, randomBytes(id, 3_000)));
+            machine.sync();
+        }
+        Database database = new Database(root.resolve("db-0"), RocksSettings.defaults(), false);
+        try {
+            int rewrites = 0;
+            for (int round = 0; round < 6; round++) {
+                Batch batch = new Batch(database, RocksSettings.defaults());
+                batch.replace(DOCUMENTS.encodeKey((long) round), 0, null);
+                batch.commit(List.of());
+                database.sync();
+                database.compactor().onFlushed();
+                awaitChecks();
+                long deletions = database.files().deletions();
+                database.compactor().onScan(KeyRange.ALL, 500_000);
+                awaitChecks();
+                rewrites += database.files().deletions() < deletions ? 1 : 0;
+            }
+            assertThat(rewrites).isBetween(1, 3);
         } finally {
             database.close();
         }

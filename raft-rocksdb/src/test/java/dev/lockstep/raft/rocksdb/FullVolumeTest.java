@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -95,6 +96,34 @@ class FullVolumeTest {
         assertThatThrownBy(() -> machine.commit(List.of())).hasMessageContaining("compaction");
 
         assertResumesWith(rows);
+    }
+
+    @Test
+    void purgeIsCompactedOnlyOnceTheRewriteFits() throws Exception {
+        machine.open();
+        LongStream.range(0, 50).forEach(this::put);
+        machine.commit(List.of());
+        machine.sync();
+        fill(2 << 20);
+        for (long id = 0; id < 50; id += 2) {
+            Payload key = Payload.of(id);
+            machine.run(tx -> tx.delete(key));
+            machine.run(tx -> tx.put(ScriptedMachine.TEXT, "receipt " + key, ""));
+        }
+        machine.commit(List.of());
+        machine.sync();
+        DeletedRowsTest.awaitChecks();
+
+        put(1);
+        machine.commit(List.of());
+        machine.sync();
+        DeletedRowsTest.awaitChecks();
+        assertThat(Files.readString(volume.resolve("store/db-0/LOG"))).doesNotContain("No space");
+
+        free();
+        long freeBytes = volume.toFile().getUsableSpace();
+        machine.sync();
+        await().until(() -> volume.toFile().getUsableSpace() > freeBytes + (2 << 20));
     }
 
     /** The table files fit, and the manifest fails when it needs another page. */
