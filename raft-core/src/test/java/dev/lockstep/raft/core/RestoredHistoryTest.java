@@ -126,6 +126,42 @@ class RestoredHistoryTest {
                 .allMatch(host -> host.core().fault().message().contains("drop-group"));
     }
 
+    private Host restoreFromBackupOf(Host first, int node) {
+        UUID history = first.core().foundingState().founding().uuid();
+        Membership alone = Membership.ofVoters(List.of(id(node, 2)));
+        return start(node, new Founding(Lineage.restored(history, 5), alone, true));
+    }
+
+    @RepeatedTest(SEEDS)
+    void restoreFromABackupOfTheServingRestoreHalts() {
+        Host first = restore(2);
+        world.settle();
+        world.settle();
+        Host later = restoreFromBackupOf(first, 1);
+        world.settle();
+        world.settle();
+
+        assertThat(world.leaders()).containsExactly(first);
+        assertThat(later.hasLed).isFalse();
+        assertThat(later.core().fault().message()).contains("drop-group");
+    }
+
+    @RepeatedTest(SEEDS)
+    void lostRestoreThatReturnsYieldsToTheOneFromItsBackup() {
+        Host lost = restore(2);
+        lost.isolated = true;
+        Host later = restoreFromBackupOf(lost, 1);
+        world.settle();
+        world.settle();
+        assertThat(world.leaders()).hasSize(2);
+
+        lost.isolated = false;
+        world.connectAll();
+        world.settle();
+
+        assertThat(world.leaders()).containsExactly(later);
+    }
+
     @RepeatedTest(SEEDS)
     void restoresThatStartTogetherWaitUntilTheOthersAreDropped() {
         List<Host> all = List.of(restore(1), restore(2), restore(3));

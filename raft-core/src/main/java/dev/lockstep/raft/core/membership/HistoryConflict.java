@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -101,18 +102,33 @@ final class HistoryConflict {
                 .toList();
     }
 
+    /** Returns the sole voters of other tentative histories, except predecessors, which halt. */
+    List<NodeId> twins(Founding held) {
+        return twinsThat(each -> !precedes(each, held));
+    }
+
     /**
-     * Returns the sole voters of other tentative histories. One that this history succeeds is left
-     * out, because it halts.
+     * Returns the twins to which this replica yields. A predecessor yields to its leader instead.
      */
-    List<NodeId> twins(Founding held, boolean onlyWithLeader) {
+    List<NodeId> servingTwins(Founding held, boolean leads) {
+        return twinsThat(each -> hasLeader(each) && !(leads && precedes(each, held)));
+    }
+
+    boolean hasOnlyTwins() {
+        return twinsThat(each -> true).size() == reports.size();
+    }
+
+    private List<NodeId> twinsThat(Predicate<Report> condition) {
         return reports.values().stream()
                 .filter(each -> Lineage.isRestored(each.founding().uuid()))
                 .filter(each -> each.commands() == Commands.POSSIBLE && isSoleFounder(each))
-                .filter(each -> !Lineage.succeeds(held.uuid(), each.founding().uuid()))
-                .filter(each -> hasLeader(each) || !onlyWithLeader)
+                .filter(condition)
                 .map(each -> each.from().node())
                 .toList();
+    }
+
+    private static boolean precedes(Report report, Founding held) {
+        return Lineage.succeeds(held.uuid(), report.founding().uuid());
     }
 
     /** Versions that do not report their members either are only counted. */

@@ -133,7 +133,7 @@ public final class HistoryGuard {
     public List<NodeId> twins() {
         Founding held = bootstrap.held();
         return conflict != null && held != null && isTentative() && isSoleVoter()
-                ? conflict.twins(held, false)
+                ? conflict.twins(held)
                 : List.of();
     }
 
@@ -318,8 +318,11 @@ public final class HistoryGuard {
             return false;
         }
         Commands own = knownCommands();
-        boolean hasLeader = knownLeader.replica() != null && !isTentative();
-        List<NodeId> servingTwins = isTentative() ? known.twins(held, true) : List.of();
+        boolean knowsLeader = knownLeader.replica() != null;
+        // A tentative leader counts only against a restore from its own backup.
+        boolean hasLeader = knowsLeader && (!isTentative() || known.hasOnlyTwins());
+        List<NodeId> servingTwins =
+                isTentative() ? known.servingTwins(held, knowsLeader) : List.of();
         boolean halts =
                 !servingTwins.isEmpty()
                         || known.mustHalt(held, configurations.membership(), own, hasLeader);

@@ -45,9 +45,9 @@ public final class NoLeaderCause {
             return "the group was restored both here and on "
                     + core.twinsOfRestore()
                     + ", and only one restore can serve. Nothing was erased. Keep the host that has"
-                    + " accepted writes, or else any with the newest backup. Stop the others, run"
-                    + " 'lockstep storage drop-group' for this group there, and start them again. If"
-                    + " they are gone for good, restart this host";
+                    + " accepted writes, or else any with the newest backup. Stop all the others, run"
+                    + " 'lockstep storage drop-group' for this group on each, and only then start"
+                    + " them again. If they are gone for good, restart this host";
         }
         Membership members = configuration.membership();
         List<NodeId> voters = members.voters().stream().map(ReplicaId::node).toList();
