@@ -198,6 +198,31 @@ class PromotionTest {
     }
 
     @Test
+    void exemptLearnerWithASteadyLagDoesNotCountAsRestoring() {
+        priority = 100;
+        stalledMillis = 3_000;
+        start();
+        timeouts(6);
+        assertThat(waitOfLearner()).isEqualTo(COMPARING);
+
+        timeouts(2);
+
+        assertThat(waitOfLearner()).isNull();
+    }
+
+    @Test
+    void exemptLearnerWhoseStallGrowsWithTheTimeIsRestoring() {
+        priority = 100;
+        stalledMillis = 1_000;
+        start();
+
+        for (; stalledMillis < 100_000; stalledMillis += 1_000) {
+            timeouts(1);
+            assertThat(waitOfLearner()).isEqualTo(COMPARING);
+        }
+    }
+
+    @Test
     void drainedLearnerDoesNotCountAsRestoring() {
         priority = 100;
         stalledMillis = Health.DRAINED_MILLIS;

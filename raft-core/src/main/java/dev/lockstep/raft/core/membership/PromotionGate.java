@@ -203,5 +203,6 @@ final class PromotionGate {
     /** Discards the evidence, because the learner may have restarted on another release. */
     void onConnected() {
         evidence = new Evidence(reportedIndex);
+        restore.onHeartbeat(false);
     }
 }

@@ -3,12 +3,14 @@ package dev.lockstep.raft.core.membership;
 import dev.lockstep.raft.core.log.LogView;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.state.Environment;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Tells whether a learner that needs no comparison is still restoring its state or replaying the
- * log. It reports a stall meanwhile, but so does one whose apply thread is merely busy. The leader
- * therefore appends a request for a comparison. A learner reports on that entry even without a
- * hash, which proves that it has applied all earlier ones.
+ * log. It reports a stall meanwhile, but so does one whose apply thread is merely busy. A restore's
+ * stall grows with the time, and a steady lag does not. For a lag that grows too, the leader
+ * appends a request for a comparison. A learner reports on that entry even without a hash, which
+ * proves that it has applied all earlier ones.
  *
  * <p>A group with a hash gets no such request, because every voter would hash its state. Without a
  * request, the wait is bounded.
@@ -24,6 +26,7 @@ final class RestoreWait {
     /** The leader's last index when the learner, which had the log, began to report a stall. */
     private long stalledAtIndex = NOT_STALLED;
 
+    private long stalledNanos;
     private long waitedNanos;
     private long nextRequestNanos;
     private long unprovableNanos;
@@ -38,6 +41,7 @@ final class RestoreWait {
     /** Returns whether to wait, given the latest index on which the learner has reported. */
     boolean isPending(long reportedIndex) {
         return isStalled()
+                && !lagsSteadily()
                 && reportedIndex <= stalledAtIndex
                 && unprovableNanos <= PromotionGate.MAX_TIMEOUTS * env.electionTimeoutNanos();
     }
@@ -46,11 +50,24 @@ final class RestoreWait {
         return learner.isStalledFor(env.electionTimeoutNanos());
     }
 
+    /**
+     * A stall is the longer of two consecutive waits for committed entries (see {@code Readiness}).
+     * If both began after the learner had the log, it has applied that log. A stall of exactly one
+     * timeout stands for work of unknown length.
+     */
+    private boolean lagsSteadily() {
+        long timeoutNanos = env.electionTimeoutNanos();
+        long lagNanos = TimeUnit.MILLISECONDS.toNanos(learner.stalledMillis());
+        return lagNanos > timeoutNanos && 2 * lagNanos + timeoutNanos < stalledNanos;
+    }
+
     /** Starts the wait again if the learner has lost touch with the log, or is not stalled. */
     void onHeartbeat(boolean hasLog) {
         if (hasLog && isStalled()) {
             stalledAtIndex = Math.min(stalledAtIndex, log.lastIndex());
+            stalledNanos += env.heartbeatNanos();
         } else {
+            stalledNanos = 0;
             stalledAtIndex = NOT_STALLED;
             waitedNanos = 0;
             unprovableNanos = 0;
