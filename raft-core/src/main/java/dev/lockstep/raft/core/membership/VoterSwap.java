@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * therefore adds the newcomers as learners, and refuses the change until it can promote and remove
  * together. The requester repeats the change, so no leader has to remember it.
  *
- * <p>The change does not wait if it removes only voters that do not respond, or for a witness,
- * which holds no copy.
+ * <p>The change does not wait if it removes only a minority that does not respond, or for a
+ * witness, which holds no copy.
  */
 public final class VoterSwap {
     private final Membership current;
@@ -98,14 +98,25 @@ public final class VoterSwap {
         return member != null && !member.equals(replica);
     }
 
-    /** Returns whether a running voter would lose its vote before a new one has got its own. */
+    /**
+     * Returns whether a running voter would lose its vote before a new one has got its own. Silent
+     * voters that the majority needs count as running, because nothing commits until they return.
+     */
     boolean isNeeded() {
         return !(newcomers.isEmpty() && replacements.isEmpty())
                 && current.voters().stream()
                         .filter(voter -> !planned.voters().contains(voter))
                         .filter(voter -> !isReplaced(voter))
                         .map(followers::of)
-                        .anyMatch(follower -> follower == null || !followers.isMissing(follower));
+                        .anyMatch(
+                                follower ->
+                                        follower == null
+                                                || !followers.isMissing(follower)
+                                                || !keepsMajority());
+    }
+
+    private boolean keepsMajority() {
+        return isMajority(current.voters().stream().filter(planned.voters()::contains).count());
     }
 
     private boolean isReplaced(ReplicaId voter) {
@@ -143,20 +154,17 @@ public final class VoterSwap {
 
     /** Returns whether a requester at its deadline may leave the other newcomers joining. */
     boolean mayProceedEarly() {
-        return isMajority(current.voters().stream().filter(planned.voters()::contains).count())
-                && newcomers.stream().noneMatch(this::hasFailed);
+        return keepsMajority() && newcomers.stream().noneMatch(this::hasFailed);
     }
 
     private boolean hasFailed(ReplicaId newcomer) {
         return learners.hasDiffered(newcomer) || isHalted(newcomer);
     }
 
-    /** A halted replica is silent although its host is connected. */
+    /** A halted replica is silent, and its host may have exited. */
     private boolean isHalted(ReplicaId newcomer) {
         Progress learner = current.contains(newcomer) ? followers.of(newcomer) : null;
-        return learner != null
-                && followers.isMissing(learner)
-                && !followers.isDisconnected(learner);
+        return learner != null && !followers.hasRespondedLately(learner);
     }
 
     /** Returns the planned membership, in which the newcomers that are ready vote. */

@@ -76,6 +76,7 @@ public final class Progress {
     public final WriteLatency latency = new WriteLatency();
 
     private long heardNanos;
+    private boolean hasResponded;
 
     /** When a slow link last explained the follower's silence. */
     private long excusedNanos = NEVER;
@@ -186,7 +187,12 @@ public final class Progress {
         return inFlightBytes;
     }
 
+    boolean hasResponded() {
+        return hasResponded;
+    }
+
     public void heard(long nowNanos) {
+        hasResponded = true;
         heardNanos = nowNanos;
     }
 

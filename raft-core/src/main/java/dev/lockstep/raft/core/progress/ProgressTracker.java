@@ -204,6 +204,12 @@ public final class ProgressTracker implements Iterable<Progress> {
         return isDisconnected(follower) || env.now() - since >= env.stretchedTimeoutNanos();
     }
 
+    /** Returns whether a follower has responded to this leader within an election timeout. */
+    public boolean hasRespondedLately(Progress follower) {
+        return follower.hasResponded()
+                && env.now() - follower.silentSinceNanos() < env.stretchedTimeoutNanos();
+    }
+
     /** Returns how long the leader has waited for responses from a quorum. */
     public long silenceNanos() {
         return env.now()

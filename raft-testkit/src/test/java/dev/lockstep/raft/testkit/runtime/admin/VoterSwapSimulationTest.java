@@ -230,6 +230,56 @@ class VoterSwapSimulationTest {
     }
 
     @Test
+    void briefLossOfTheLeavingMajorityDoesNotEndTheWait() {
+        start(3, 1);
+        restoreMillis = 3_000;
+        MembershipChange change = swap("n2", "n3").build();
+        pass(1_000);
+        cluster.isolate("n2", "n3");
+        pass(200);
+
+        var call = request("n1", change);
+        pass(100);
+        cluster.heal();
+
+        assertThat(names(call.join().membership().voters())).containsExactly("n1", "n4", "n5");
+        assertThat(fewestVoters).isEqualTo(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void haltedNewcomerIsNoticedWhenItsHostExitsOrTheLeaderChanges(boolean exits) {
+        start(3, 1);
+        restoreMillis = 2_000;
+        flaw = Flaw.HALTS;
+        var call = request("n3", swap("n2").build());
+        pass(7_500);
+
+        if (exits) {
+            cluster.stop("n4");
+        } else {
+            group.on("n1").transferLeadership(NodeId.of("n3")).join();
+        }
+
+        assertThatThrownBy(call::join).hasMessageContaining("halted");
+        assertThat(names(members().voters())).containsExactly("n1", "n2", "n3");
+    }
+
+    @Test
+    void briefLossOfANewcomerAtTheDeadlineDoesNotFailTheCall() {
+        start(3, 1);
+        restoreMillis = 15_000;
+        var call = request("n1", swap("n2").build());
+        pass(7_600);
+
+        cluster.isolate("n4");
+        pass(500);
+        cluster.heal();
+
+        assertThat(names(call.join().membership().joining())).containsExactly("n4");
+    }
+
+    @Test
     void anotherChangeMeanwhileFailsAGuardedSwap() {
         start(3, 1);
         restoreMillis = 3_000;
