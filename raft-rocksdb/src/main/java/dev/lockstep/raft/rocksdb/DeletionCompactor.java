@@ -135,9 +135,13 @@ final class DeletionCompactor {
         }
     }
 
-    /** Scans must first make up for earlier compactions that new deletions have undone. */
+    /**
+     * If new deletions have undone earlier compactions, the scans of one sync interval must make up
+     * for those too.
+     */
     private synchronized long wasteOfScans() {
-        return steps * BYTES_PER_STEP - spentBytes;
+        long counted = spentBytes == 0 ? steps : Math.min(steps, stepsSinceSync);
+        return counted * BYTES_PER_STEP - spentBytes;
     }
 
     private synchronized void onCompactedForScans(long cost) {

@@ -226,7 +226,7 @@ class DeletedRowsTest {
 
     @Test
     @Tag("slow")
-    void scansThatNewDeletionsKeepSlowCauseEverFewerRewrites() throws IOException {
+    void scansThatNewDeletionsKeepSlowCauseOneRewrite() throws IOException {
         try (var machine = ScriptedMachine.opened(root)) {
             change(machine, 10_000, (tx, id) -> tx.put(DOCUMENTS, id, randomBytes(id, 3_000)));
             machine.sync();
@@ -246,7 +246,7 @@ class DeletedRowsTest {
                 awaitChecks();
                 rewrites += database.files().deletions() < deletions ? 1 : 0;
             }
-            assertThat(rewrites).isBetween(1, 3);
+            assertThat(rewrites).isEqualTo(1);
         } finally {
             database.close();
         }
