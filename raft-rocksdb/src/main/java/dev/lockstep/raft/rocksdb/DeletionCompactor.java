@@ -122,11 +122,13 @@ final class DeletionCompactor {
 
     private void checkScans(KeyRange range) throws IOException {
         try {
-            if (database.bufferedDeletions() > 0 && mayFlushForScans.getAndSet(false)) {
+            if (database.bufferedDeletions() > 0
+                    && paysForScans(database.files().bytesToCompact(range))
+                    && mayFlushForScans.getAndSet(false)) {
                 database.flush(true);
             }
             long cost = database.files().bytesToCompact(range);
-            if (WASTE_DIVISOR * wasteOfScans() >= cost) {
+            if (paysForScans(cost)) {
                 compact(range);
                 onCompactedForScans(cost);
             }
@@ -139,9 +141,9 @@ final class DeletionCompactor {
      * If new deletions have undone earlier compactions, the scans of one sync interval must make up
      * for those too.
      */
-    private synchronized long wasteOfScans() {
+    private synchronized boolean paysForScans(long cost) {
         long counted = spentBytes == 0 ? steps : Math.min(steps, stepsSinceSync);
-        return counted * BYTES_PER_STEP - spentBytes;
+        return WASTE_DIVISOR * (counted * BYTES_PER_STEP - spentBytes) >= cost;
     }
 
     private synchronized void onCompactedForScans(long cost) {
