@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 public interface RaftListener {
     /**
-     * Called when a local replica's role, term or known leader changes.
+     * Called when a local replica's role, term or known leader changes. A replica that halts or
+     * fails to open reports {@link Role#HALTED} once, without a leader, just before {@link
+     * #halted}.
      *
      * @param leader the leader of that term, or {@code null} if unknown
      */

@@ -113,7 +113,7 @@ public final class GroupLifecycle {
         this.pendingBytes = pendingBytes;
         this.events = events;
         this.whenClosed = whenClosed;
-        this.listeners = new GroupListeners(context.group(), turn::post);
+        this.listeners = new GroupListeners(context.group(), context.view(), turn::post);
     }
 
     public GroupListeners listeners() {

@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.monitor;
 
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.spi.RaftListener;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GroupListeners implements Iterable<RaftListener> {
     private final GroupId group;
+    private final GroupView view;
     private final Executor coreLoop;
     private List<RaftListener> pending = Collections.emptyList();
 
@@ -29,7 +31,11 @@ public final class GroupListeners implements Iterable<RaftListener> {
     private long leadingTerm;
     private @Nullable Fault haltedBy;
 
-    /** Records the events that a late listener must still receive. */
+    /**
+     * Records the events that a late listener must still receive, and reports every kind of halt as
+     * a change of role. It is the first receiver, so that all listeners get that change before
+     * {@code halted}.
+     */
     private final class StateRecorder implements RaftListener {
         @Override
         public void leadershipTaken(GroupId group, long term) {
@@ -43,12 +49,17 @@ public final class GroupListeners implements Iterable<RaftListener> {
 
         @Override
         public void halted(GroupId group, Fault fault) {
+            if (haltedBy == null) { // a JVM error also stops the replicas that have halted before
+                new GuardedListener(GroupListeners.this, lock())
+                        .roleChanged(group, Role.HALTED, view.roleView().term(), null);
+            }
             haltedBy = fault;
         }
     }
 
-    public GroupListeners(GroupId group, Executor coreLoop) {
+    public GroupListeners(GroupId group, GroupView view, Executor coreLoop) {
         this.group = group;
+        this.view = view;
         this.coreLoop = coreLoop;
     }
 
@@ -70,8 +81,8 @@ public final class GroupListeners implements Iterable<RaftListener> {
     @Override
     public Iterator<RaftListener> iterator() {
         List<RaftListener> receivers = new ArrayList<>(2 + active.size());
-        receivers.add(Objects.requireNonNull(host));
         receivers.add(new StateRecorder());
+        receivers.add(Objects.requireNonNull(host));
         receivers.addAll(active);
         return receivers.iterator();
     }

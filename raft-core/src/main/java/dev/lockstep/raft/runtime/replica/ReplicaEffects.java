@@ -228,11 +228,17 @@ final class ReplicaEffects implements Effect.Runner {
     @Override
     public void halt(Effect.Halt effect) {
         Fault fault = effect.fault();
+        boolean wasLeader = driver.announced().leads();
         driver.announced().changed(Role.HALTED, core.term(), null);
         driver.tickDue(true);
         duties.leadershipChanged(0);
         if (FaultRecorder.isDurable(fault, core)) {
-            context.view().roleChanged(Role.FOLLOWER, core.term(), null); // until the report
+            // The report waits for the disk, and another replica may lead by then.
+            if (wasLeader) {
+                publisher.roleChanged(Role.FOLLOWER, core.term(), null);
+            } else {
+                context.view().roleChanged(Role.FOLLOWER, core.term(), null);
+            }
             CompletableFuture<Void> unusedReport =
                     context.coreLoop()
                             .faults()

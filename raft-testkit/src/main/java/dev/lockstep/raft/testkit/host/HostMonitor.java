@@ -111,13 +111,16 @@ final class HostMonitor implements RaftListener {
 
     @Override
     public void roleChanged(GroupId of, Role role, long term, @Nullable NodeId leader) {
+        if (role == Role.HALTED) {
+            return; // it may never have run, and halted() follows
+        }
         time.trace().add(term * 31 + role.name().hashCode());
         running = true;
         Fault forgotten = machine.recordedFault().fault();
         if (forgotten != null) {
             time.fail(new SimulationError(node + " runs again although it reported " + forgotten));
         }
-        if (role != Role.FOUNDING && role != Role.HALTED) {
+        if (role != Role.FOUNDING) {
             machine.markBootstrapped();
         }
         if (role == Role.LEADER && !cluster.isInitialVoter(machine)) {
