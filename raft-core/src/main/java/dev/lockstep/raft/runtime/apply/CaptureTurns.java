@@ -23,9 +23,17 @@ import org.jspecify.annotations.Nullable;
  * <p>Snapshots have three turns, one more than there are threads that write them. A turn lapses
  * after 1 s without a capture, after 10 s without output, or after waiting 10 s for running work of
  * its own group. Each turn that has lapsed in the same way adds that time again: after two, a third
- * lapses after 30 s without output.
+ * lapses after 30 s without output. A {@linkplain Turn#watch watched} turn is also reported once it
+ * has stalled, whether or not it has lapsed.
  */
 public final class CaptureTurns {
+    /**
+     * The checks without progress after which a turn has stalled. A store's sync shows none, and a
+     * minute lets it flush the whole default memory of the RocksDB stores, 256 MiB, at under 5
+     * MiB/s.
+     */
+    private static final int STALL_CHECKS = 60;
+
     private static final long CHECK_NANOS = Duration.ofSeconds(1).toNanos();
 
     /** The checks without output after which the work on a copy counts as stuck. */
@@ -86,10 +94,10 @@ public final class CaptureTurns {
         scheduleCheck();
     }
 
-    /** Schedules the next check, while any turn is held. */
+    /** Schedules the next check, while any turn is held or has lapsed. */
     private void scheduleCheck() {
         synchronized (this) {
-            if (isCheckScheduled || holders.isEmpty()) {
+            if (isCheckScheduled || (holders.isEmpty() && lapsed.isEmpty())) {
                 return;
             }
             isCheckScheduled = true;
@@ -104,6 +112,7 @@ public final class CaptureTurns {
             // Patience grows with each lapse, so that few pile up behind one stuck thread or disk.
             long captureChecks = 1 + lapsed.size() - stuck;
             long workChecks = stuck < MAX_STUCK ? STUCK_CHECKS * (1 + stuck) : Long.MAX_VALUE;
+            lapsed.forEach(Turn::countIdleChecks);
             for (Turn turn : List.copyOf(holders)) {
                 if (turn.countIdleChecks() > (turn.hasCaptured ? workChecks : captureChecks)) {
                     holders.remove(turn);
@@ -142,6 +151,12 @@ public final class CaptureTurns {
         private long lastProgress;
         private int idleChecks;
 
+        /** Null unless the turn is watched. */
+        private @Nullable IntConsumer onStall;
+
+        private volatile boolean hasAdvanced;
+        private int stallChecks;
+
         private Turn(Object owner, Runnable onGrant) {
             this.owner = owner;
             this.onGrant = onGrant;
@@ -178,12 +193,43 @@ public final class CaptureTurns {
             boolean advances = work == null ? !isOwnerBusy.getAsBoolean() : now != lastProgress;
             idleChecks = hasCaptured && advances ? 0 : idleChecks + 1;
             lastProgress = now;
+            setStallChecks(onStall == null || idleChecks == 0 || hasAdvanced ? 0 : stallChecks + 1);
+            hasAdvanced = false;
             return idleChecks;
+        }
+
+        private void setStallChecks(int checks) {
+            boolean isStalled = checks >= STALL_CHECKS;
+            if (onStall != null && isStalled != (stallChecks >= STALL_CHECKS)) {
+                onStall.accept(isStalled ? 1 : -1);
+            }
+            stallChecks = checks;
+        }
+
+        /**
+         * Starts the time for a stall, because the owner's work on the turn begins.
+         *
+         * @param listener receives 1 when the turn stalls, and -1 when it advances or ends. It is
+         *     called under a lock, on any thread. Null ends the watch
+         */
+        public void watch(@Nullable IntConsumer listener) {
+            synchronized (CaptureTurns.this) {
+                setStallChecks(0);
+                onStall = listener;
+            }
+        }
+
+        /** Records progress that the output may not show yet. It prevents a stall, but no lapse. */
+        public void advanced() {
+            if (!hasAdvanced) { // a state machine may write byte by byte
+                hasAdvanced = true;
+            }
         }
 
         /** Records that a thread works on the copy. {@code output} must be thread-safe. */
         public void working(LongSupplier output) {
             progress = output;
+            advanced();
         }
 
         private void grant() {
@@ -203,6 +249,7 @@ public final class CaptureTurns {
                 this.isOwnerBusy = isOwnerBusy;
                 hasCaptured = true;
                 idleChecks = 0;
+                advanced();
                 lapsed.remove(this);
                 grant();
             }
@@ -229,6 +276,7 @@ public final class CaptureTurns {
         }
 
         private void remove() {
+            watch(null);
             awaited.remove(this);
             routine.remove(this);
             holders.remove(this);

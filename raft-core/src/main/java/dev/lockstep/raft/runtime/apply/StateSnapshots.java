@@ -59,16 +59,21 @@ public final class StateSnapshots {
     }
 
     /**
-     * Enqueues a capture of the state. Both callbacks run on the apply thread.
+     * Enqueues a capture of the state. The callbacks run on the apply thread.
      *
      * @param byReference whether to omit the state machine's state, which it stores itself
+     * @param started runs when the capture has left the queue
      * @param failed receives the exception if the capture fails; applying continues
      */
     public void capture(
-            boolean byReference, Consumer<CapturedState> then, Consumer<Throwable> failed) {
+            boolean byReference,
+            Runnable started,
+            Consumer<CapturedState> then,
+            Consumer<Throwable> failed) {
         queue.execute(
                 () -> {
                     if (applier.isRunning()) {
+                        started.run();
                         captureNow(byReference, then, failed);
                     }
                 });

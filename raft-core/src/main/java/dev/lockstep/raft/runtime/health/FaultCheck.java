@@ -33,13 +33,17 @@ public final class FaultCheck {
                         add(byCode, name, full.code().name(), severity(full), full.message());
                     }
                     add(byCode, name, "STATES_DIFFER", Severity.CRITICAL, difference(view));
-                    add(byCode, name, "SNAPSHOT_FAILED", Severity.WARNING, view.snapshotFailure());
+                    add(byCode, name, "SNAPSHOT_FAILED", Severity.WARNING, snapshotTrouble(view));
                 });
         List<HostFinding> findings = new ArrayList<>();
         byCode.forEach(
                 (code, each) ->
                         findings.add(finding(each.severity, code, each.message, each.groups)));
         return findings;
+    }
+
+    private static @Nullable String snapshotTrouble(GroupView view) {
+        return view.hasStalledSnapshot() ? GroupView.SNAPSHOT_STALL : view.snapshotFailure();
     }
 
     private static @Nullable String difference(GroupView view) {

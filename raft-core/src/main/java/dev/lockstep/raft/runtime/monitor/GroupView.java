@@ -38,6 +38,12 @@ public final class GroupView {
         BEGUN
     }
 
+    /** Describes a stalled snapshot. */
+    public static final String SNAPSHOT_STALL =
+            "a snapshot has made no progress for a minute or more. No data is lost, but the log"
+                    + " grows and backups wait until it ends. Take a thread dump, and see what the"
+                    + " lockstep-snapshot and lockstep-apply threads wait for";
+
     private static final AtomicLongFieldUpdater<GroupView> LAST_INDEX =
             AtomicLongFieldUpdater.newUpdater(GroupView.class, "lastIndex");
     private static final AtomicLongFieldUpdater<GroupView> COMMIT_INDEX =
@@ -79,6 +85,7 @@ public final class GroupView {
     private volatile @Nullable LogClock logClock;
     private volatile @Nullable FailedSnapshot failedSnapshot;
     private volatile @Nullable String copyFailure;
+    private volatile int stalledSnapshots;
     private volatile @Nullable String stateDifference;
     private volatile TimerStatus timers = TimerStatus.NONE;
 
@@ -270,6 +277,15 @@ public final class GroupView {
 
     public void snapshotFailed(long index, String message) {
         failedSnapshot = new FailedSnapshot(index, message);
+    }
+
+    public boolean hasStalledSnapshot() {
+        return stalledSnapshots > 0;
+    }
+
+    /** Adds to the number of snapshots that make no progress. Thread-safe. */
+    public synchronized void countStalledSnapshots(int change) {
+        stalledSnapshots += change;
     }
 
     /** Returns how the replicas' states differed, unless they have agreed or changed since. */

@@ -129,6 +129,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
                 stored,
                 memory,
                 writeLoop,
+                this::stalled,
                 this::taken,
                 this::failed);
     }
@@ -241,9 +242,12 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         if (!applied.strategy().flushesToCapture()) {
             grantCopyTurn();
         } else if (copyTurns.request(true)) {
+            CaptureTurns.Turn turn = copyTurns.reserve(this::newTurn);
             writeLoop.execute(
                     () -> {
+                        turn.watch(this::stalled);
                         sync.syncBeforeCheckpoint();
+                        turn.watch(null);
                         replica.post(this::grantCopyTurn);
                     });
         }
@@ -266,6 +270,14 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         }
         new SnapshotWrite(writeContext(), task.meta(), turn, isCopy ? helpers().space : null)
                 .start(isCopy ? () -> {} : slot::captured);
+    }
+
+    /** Receives 1 when a snapshot stalls, and -1 when it advances or ends. Thread-safe. */
+    private void stalled(int change) {
+        view.countStalledSnapshots(change);
+        if (change > 0) {
+            replica.post(() -> log.warn(LOG, "{}: {}", group, GroupView.SNAPSHOT_STALL));
+        }
     }
 
     private void taken(SnapshotMeta meta, SnapshotId id) {

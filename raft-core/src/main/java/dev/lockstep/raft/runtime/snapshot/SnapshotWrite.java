@@ -18,6 +18,7 @@ import dev.lockstep.raft.spi.SnapshotWriter;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,6 +40,7 @@ final class SnapshotWrite {
             StoredSnapshots stored,
             SnapshotMemory memory,
             GroupTasks writeLoop,
+            IntConsumer stalled,
             BiConsumer<SnapshotMeta, SnapshotId> taken,
             BiConsumer<SnapshotMeta, Throwable> failed) {}
 
@@ -63,6 +65,7 @@ final class SnapshotWrite {
     void start(Runnable afterCapture) {
         context.applied.capture(
                 meta.byReference(),
+                () -> turn.watch(context.stalled),
                 state -> {
                     turn.captured(context.writeLoop::isRunning);
                     afterCapture.run();
@@ -169,6 +172,7 @@ final class SnapshotWrite {
 
             @Override
             public boolean isWanted() {
+                turn.advanced(); // each write of the state machine asks
                 return context.sync.isWanted();
             }
         };

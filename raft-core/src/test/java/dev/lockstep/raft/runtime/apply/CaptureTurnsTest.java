@@ -66,6 +66,42 @@ class CaptureTurnsTest {
     }
 
     @Test
+    void watchedTurnStallsAfterAMinuteAndUntilItAdvancesOrEnds() {
+        List<Integer> stalls = new ArrayList<>();
+        Turn hung = request("hung", false);
+        check(100); // its capture waits in the queue, as it does during a long restore
+        hung.watch(stalls::add);
+        check(59);
+        assertThat(stalls).isEmpty();
+        check(1);
+        assertThat(stalls).containsExactly(1);
+        hung.captured(() -> false);
+        hung.working(() -> 0);
+        check(100);
+        hung.end();
+        assertThat(stalls).containsExactly(1, -1, 1, -1);
+        check(1);
+        assertThat(timers).isEmpty();
+    }
+
+    @Test
+    void turnThatIsQueuedOrSlowDoesNotStall() {
+        List<Integer> stalls = new ArrayList<>();
+        Turn slow = request("slow", false);
+        slow.watch(stalls::add);
+        slow.captured(() -> false);
+        check(100);
+        slow.working(new AtomicLong()::incrementAndGet);
+        check(100);
+        slow.working(() -> 0);
+        for (int i = 0; i < 5; i++) {
+            slow.advanced();
+            check(50);
+        }
+        assertThat(stalls).isEmpty();
+    }
+
+    @Test
     void awaitedTurnsDoNotStarveTheOthers() {
         List.of("a", "b", "c").forEach(owner -> request(owner, false));
         List.of("x", "y", "z").forEach(owner -> request(owner, true));
