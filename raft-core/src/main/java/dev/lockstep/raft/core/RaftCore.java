@@ -367,6 +367,7 @@ public final class RaftCore {
         long applied = state.commits.applied();
         boolean lacksState = applied < state.log.base().index() || state.corrupt.exist();
         readiness().update(applied, state.commits.committed(), state.log.lastIndex(), lacksState);
+        state.health.updateLog(state.disk.isNearLimit(), state.disk.isAtLimit());
         boolean full = state.disk.isFull();
         state.health.fullDiskLag.update(
                 full, applied, full && state.log.termAt(applied) != state.terms.current());
@@ -764,6 +765,11 @@ public final class RaftCore {
     /** Sets how much more of the host's log this replica may take. The last entry may exceed it. */
     public void allowLogBytes(long bytes) {
         state.disk.allow(bytes);
+    }
+
+    /** Sets whether this replica must compact soon to stay within its share of the host's log. */
+    public void nearLogShare(boolean isNear) {
+        state.disk.nearShare(isNear);
     }
 
     /** Returns whether {@link #allowLogBytes} is used up. A leader then refuses proposals. */

@@ -116,12 +116,17 @@ final class StorageDispatcher {
     void onSnapshotEvent(SnapshotEvent event) {
         if (event instanceof SnapshotEvent.Taken taken) {
             state.snapshotTaker.onTaken(taken.meta(), state.snapshotInstaller());
+            state.health.snapshotTaken();
         } else if (event instanceof SnapshotEvent.Measured measured) {
             state.snapshotTaker.onMeasured(measured.meta(), measured.bytes());
         } else if (event instanceof SnapshotEvent.StoreMeasured store) {
             state.snapshotTaker.onStoreMeasured(store.stateBytes(), store.usableBytes());
         } else if (event instanceof SnapshotEvent.Failed failed) {
             state.snapshotTaker.onFailed(failed.meta());
+            // A durable state needs no copy to compact its log.
+            if (state.env.durableState() == null || failed.meta().byReference()) {
+                state.health.snapshotFailed();
+            }
             if (state.snapshots.isNewestLost()) {
                 state.health.cannotServeSnapshot();
             }

@@ -16,6 +16,8 @@ import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.FetchSnapshot;
+import dev.lockstep.raft.message.Heartbeat;
+import dev.lockstep.raft.message.HeartbeatReply;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Membership;
@@ -193,6 +195,24 @@ class DurableStateTest {
         assertThat(work(SnapshotTask.Take.class, fetch(leader))).isEmpty();
         leader.receive(2, SnapshotChunk.NONE);
         assertThat(work(SnapshotTask.Take.class, fetch(leader))).hasSize(1);
+    }
+
+    @Test
+    void onlyASnapshotThatWouldCompactTheLogCountsAsFailedAtItsLimit() {
+        CoreProbe follower = core(5, null, 6, LogPosition.ZERO);
+        follower.core.allowLogBytes(0);
+        SnapshotMeta copy = new SnapshotMeta(at(1, 2), 0, THREE, 0, false);
+        SnapshotMeta reference = new SnapshotMeta(at(1, 2), 0, THREE, 0, true);
+        report(follower, new SnapshotEvent.Failed(copy));
+        assertThat(reportedStallMillis(follower)).isZero();
+        report(follower, new SnapshotEvent.Failed(reference));
+        assertThat(reportedStallMillis(follower))
+                .isEqualTo(CUT.electionTimeout().toMillis() / 2 - 1);
+    }
+
+    private static long reportedStallMillis(CoreProbe follower) {
+        follower.receive(2, new Heartbeat(5, 0, 0));
+        return follower.sentTo(2, HeartbeatReply.class).get(0).stalledMillis();
     }
 
     @Test

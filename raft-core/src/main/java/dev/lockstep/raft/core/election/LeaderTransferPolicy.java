@@ -19,13 +19,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a leader transfers leadership on its own: when its disk or state machine is stalled,
- * when its disk is persistently much slower than a voter's, when its host is drained, or when a
- * voter reaches more members or has a higher priority. Disk speed, priority and balancing never
- * choose a voter that reaches fewer members, which would hand leadership back. The target must be
- * responsive, up to date and able to serve, so load that slows all replicas causes no transfer.
+ * when its disk is persistently much slower than a voter's, when its snapshots fail at its log
+ * limit, when its host is drained, or when a voter reaches more members or has a higher priority.
+ * Disk speed, priority and balancing never choose a voter that reaches fewer members, which would
+ * hand leadership back. The target must be responsive, up to date and able to serve, so load that
+ * slows all replicas causes no transfer.
  *
- * <p>A stalled or drained leader leaves at once. Every other reason must last for the wait that
- * {@link TransferBackoff} sets.
+ * <p>A stalled or drained leader leaves at once, as does one at its log limit. Every other reason
+ * must last for the wait that {@link TransferBackoff} sets.
  *
  * <p>A slow disk reports less than the stall that disqualifies a successor, and an idle one is
  * probed once per first wait of {@code TransferBackoff}. The speed of a successor must have been
@@ -183,6 +184,10 @@ public final class LeaderTransferPolicy {
         if (stalled || health.isDraining()) {
             return urgentSuccessor(stalled);
         }
+        Progress compacting = health.isStuckAtLogLimit() ? compactingSuccessor() : null;
+        if (compacting != null) {
+            return compacting;
+        }
         Progress better = reach == null ? null : voluntarySuccessor();
         if (better != null) {
             attempted = better.replica.node();
@@ -200,13 +205,35 @@ public final class LeaderTransferPolicy {
             return null;
         }
         Predicate<Progress> fit = stalled ? this::relievesStall : this::keepsUp;
-        Progress better = best(fit.and(this::isStable));
-        better = better == null ? best(fit) : better;
-        better = better == null && stalled ? drainedSuccessor() : better;
-        if (better != null) {
+        Progress better = bestPreferringStable(fit);
+        return urgentAttempt(better == null && stalled ? drainedSuccessor() : better);
+    }
+
+    /**
+     * Returns a follower whose snapshots do not fail too, if a quorum of those exists. A drained
+     * one would hand leadership back.
+     */
+    private @Nullable Progress compactingSuccessor() {
+        long limitMillis = DiskMonitor.maxReportedNanos(env) / NANOS_PER_MILLI;
+        if (env.now() - nextStallTransferNanos < 0
+                || !followersCanCommit(health.uncompactableSinceNanos(), limitMillis)) {
+            return null;
+        }
+        return urgentAttempt(
+                bestPreferringStable(each -> each.stalledMillis() < limitMillis && keepsUp(each)));
+    }
+
+    private @Nullable Progress bestPreferringStable(Predicate<Progress> fit) {
+        Progress stable = best(fit.and(this::isStable));
+        return stable == null ? best(fit) : stable;
+    }
+
+    /** Returns the target, and delays the next attempt if there is one. */
+    private @Nullable Progress urgentAttempt(@Nullable Progress target) {
+        if (target != null) {
             nextStallTransferNanos = env.now() + health.transfers.firstNanos();
         }
-        return better;
+        return target;
     }
 
     /**
@@ -362,12 +389,21 @@ public final class LeaderTransferPolicy {
      * the same entry, so a report counts only if the follower has had time to attempt that write.
      */
     private boolean followersCanCommit() {
-        long timeout = env.electionTimeoutNanos();
-        long since = Math.max(health.fullSinceNanos() + env.heartbeatNanos(), env.now() - timeout);
+        return followersCanCommit(
+                health.fullSinceNanos(), env.electionTimeoutNanos() / NANOS_PER_MILLI);
+    }
+
+    /**
+     * The same for any fault that followers may share.
+     *
+     * @param faultNanos when this leader's fault began
+     * @param limitMillis the least stall that a follower with the same fault reports
+     */
+    private boolean followersCanCommit(long faultNanos, long limitMillis) {
+        long since =
+                Math.max(faultNanos + env.heartbeatNanos(), env.now() - env.electionTimeoutNanos());
         Predicate<Progress> canWrite =
-                each ->
-                        each.heardNanos() >= since
-                                && each.stalledMillis() < timeout / NANOS_PER_MILLI;
+                each -> each.heardNanos() >= since && each.stalledMillis() < limitMillis;
         return followers.reached(0, each -> canWrite.test(each) ? 1 : 0) > 0;
     }
 

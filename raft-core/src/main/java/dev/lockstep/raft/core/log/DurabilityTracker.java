@@ -25,6 +25,8 @@ public final class DurabilityTracker {
     /** How much more of the host's log this replica may take. */
     private long allowanceBytes = Long.MAX_VALUE;
 
+    private boolean isNearShare;
+
     public DurabilityTracker(TermState terms, LogView log) {
         this.terms = terms;
         this.log = log;
@@ -37,6 +39,15 @@ public final class DurabilityTracker {
     /** Returns whether the log is at its size limit, or this replica has used its share of it. */
     public boolean isAtLimit() {
         return space == LogRoom.AT_BOUND || isShareUsed();
+    }
+
+    /** Returns whether this replica is at that limit, or must compact soon to stay below it. */
+    public boolean isNearLimit() {
+        return isNearShare || isAtLimit();
+    }
+
+    public void nearShare(boolean now) {
+        isNearShare = now;
     }
 
     public boolean isShareUsed() {

@@ -76,7 +76,7 @@ public final class DiskMonitor {
     }
 
     /** Returns the longest stall with which a replica can still serve. */
-    private static long maxReportedNanos(Environment env) {
+    public static long maxReportedNanos(Environment env) {
         return env.electionTimeoutNanos() / 2 - 1;
     }
 

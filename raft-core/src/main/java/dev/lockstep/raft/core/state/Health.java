@@ -11,6 +11,10 @@ import dev.lockstep.raft.message.Standing;
  * runtime restarts the stall timer while the state machine is busy in a batch or a snapshot. A
  * replica with a slow disk reports its latency as a stall for some time afterwards, so that
  * priority and balancing skip it while it is much slower than the leader.
+ *
+ * <p>A replica whose snapshots fail near its log limit reports the longest stall with which it can
+ * still serve. A leader in the same state then does not hand over to it, but a drain or an operator
+ * still can, as in the rolling restart that raises the limit.
  */
 public final class Health {
     /**
@@ -32,6 +36,14 @@ public final class Health {
     /** Until when this replica should not lead, because it has no snapshot for its followers. */
     private long withoutSnapshotUntilNanos = Long.MIN_VALUE;
 
+    /**
+     * Since when failed snapshots keep the log from being compacted, or {@link #NOT_FULL}. Only a
+     * snapshot of its own ends this: one from the leader empties the log, but repairs nothing.
+     */
+    private long uncompactableSinceNanos = NOT_FULL;
+
+    private boolean hasSnapshotFailed;
+    private boolean isAtLogLimit;
     private boolean draining;
     private Standing standing = Standing.CLEARED;
     private long openedIndex;
@@ -63,6 +75,34 @@ public final class Health {
     public void cannotServeSnapshot() {
         withoutSnapshotUntilNanos =
                 env.now() + WITHOUT_SNAPSHOT_TIMEOUTS * env.electionTimeoutNanos();
+    }
+
+    /** Records the failure of a snapshot that would have compacted the log. */
+    public void snapshotFailed() {
+        hasSnapshotFailed = true;
+    }
+
+    public void snapshotTaken() {
+        hasSnapshotFailed = false;
+        uncompactableSinceNanos = NOT_FULL;
+    }
+
+    /** Records how full the log is after an event. */
+    public void updateLog(boolean isNearLimit, boolean isAtLimit) {
+        isAtLogLimit = isAtLimit;
+        if (hasSnapshotFailed && isNearLimit && uncompactableSinceNanos == NOT_FULL) {
+            uncompactableSinceNanos = env.now();
+        }
+    }
+
+    /** Returns whether the log takes no commands, and snapshots fail to free it. */
+    public boolean isStuckAtLogLimit() {
+        return isAtLogLimit && uncompactableSinceNanos != NOT_FULL;
+    }
+
+    /** Meaningful only while {@link #isStuckAtLogLimit}. */
+    public long uncompactableSinceNanos() {
+        return uncompactableSinceNanos;
     }
 
     public void diskFull(boolean now) {
@@ -154,7 +194,11 @@ public final class Health {
     }
 
     private long delayNanos() {
-        return Math.max(readiness.delayNanos(), disk.reportedNanos());
+        long ofStorage =
+                uncompactableSinceNanos == NOT_FULL
+                        ? disk.reportedNanos()
+                        : DiskMonitor.maxReportedNanos(env);
+        return Math.max(readiness.delayNanos(), ofStorage);
     }
 
     /** Returns the stall that has another cause than a write in progress. */

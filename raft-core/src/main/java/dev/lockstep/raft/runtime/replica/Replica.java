@@ -388,6 +388,7 @@ public final class Replica implements GroupTurn.Owner {
     /** Tells the core how much it may append, send and apply in this turn. */
     private void updateLimits(long now) {
         logShare = LogShare.update(logShare, driver, context, store, now);
+        core.nearLogShare(logShare != null);
         messages.resumeAppends();
         memory.beforeDrain();
         // A subscriber on a follower's host may wait for any entry.

@@ -202,7 +202,7 @@ class SharedLogLimitTest {
     @Tag("slow")
     void leaderThatCannotCompactRefusesOnlyItsOwnGroupUntilASnapshotSucceeds() {
         lead("quiet", 0);
-        broken.add(0);
+        broken.addAll(List.of(0, 2)); // no quorum could write without the leader
         long done = flood("busy", 8 << 10, 1);
         RaftGroup busy = hosts[0].group("busy");
         Throwable refusal = await(busy.propose(Payload.EMPTY).handle((r, e) -> e));
