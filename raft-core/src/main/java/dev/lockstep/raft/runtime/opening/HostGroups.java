@@ -87,6 +87,8 @@ public final class HostGroups {
     /** The closed groups whose replicas knew of their removal, which their logs may lack. */
     private final Set<GroupId> noLongerMember = new HashSet<>();
 
+    private final SharedMachines machines = new SharedMachines();
+
     private final Set<GroupHandle> resetting = ConcurrentHashMap.newKeySet();
 
     /** The total over all groups. */
@@ -302,6 +304,7 @@ public final class HostGroups {
                 }
             }
             open.put(group.key(), handle);
+            machines.opened(handle);
             noLongerMember.remove(group);
         }
         first.metrics().groupOpened(group);
@@ -469,6 +472,7 @@ public final class HostGroups {
             first.metrics().groupClosed(handle.group());
             synchronized (this) {
                 open.remove(handle.group().key());
+                machines.closed(handle);
             }
         }
     }
@@ -510,6 +514,7 @@ public final class HostGroups {
         first.metrics().groupClosed(handle.group()); // before it can be opened again
         synchronized (this) {
             open.remove(handle.group().key(), handle);
+            machines.closed(handle);
             if (handle.context().removal().isConfirmed()) {
                 noLongerMember.add(handle.group());
             }
