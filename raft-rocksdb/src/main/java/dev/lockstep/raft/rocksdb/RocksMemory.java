@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.Cache;
 import org.rocksdb.HyperClockCache;
 import org.rocksdb.LRUCache;
-import org.rocksdb.RocksDB;
 import org.rocksdb.WriteBufferManager;
 
 /**
@@ -44,7 +43,16 @@ public final class RocksMemory {
     private @Nullable Allocation allocation;
     private int users;
 
-    record Allocation(Cache cache, WriteBufferManager buffers) {}
+    record Allocation(Cache cache, WriteBufferManager buffers) {
+        /** In the outer class, this code would fail to link before {@link RocksLibrary} runs. */
+        static Allocation of(long bytes) {
+            Cache cache =
+                    bytes <= MAX_CLOCK_CACHE_BYTES
+                            ? new HyperClockCache(bytes, 0, -1, false) // its lookups take no lock
+                            : new LRUCache(bytes, -1, false, 0.5);
+            return new Allocation(cache, new WriteBufferManager(bytes / 2, cache));
+        }
+    }
 
     private RocksMemory(long bytes, @Nullable RowCache rowCache) {
         this.bytes = bytes;
@@ -110,12 +118,8 @@ public final class RocksMemory {
 
     synchronized Allocation acquire() {
         if (allocation == null) {
-            RocksDB.loadLibrary();
-            Cache cache =
-                    bytes <= MAX_CLOCK_CACHE_BYTES
-                            ? new HyperClockCache(bytes, 0, -1, false) // its lookups take no lock
-                            : new LRUCache(bytes, -1, false, 0.5);
-            allocation = new Allocation(cache, new WriteBufferManager(bytes / 2, cache));
+            RocksLibrary.load();
+            allocation = Allocation.of(bytes);
         }
         users++;
         return allocation;

@@ -82,7 +82,7 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
     protected RocksStateMachine(Codecs<C, Q, R> codecs, Path directory, RocksSettings settings) {
         super(codecs);
         this.codecs = codecs;
-        RocksDB.loadLibrary(); // can take a second, which would stall a shared apply thread
+        RocksLibrary.load(); // can take a second, which would stall a shared apply thread
         checkpoints = directory.resolve("checkpoints");
         store = new Store(directory, settings);
         hashesRows = settings.hashesRows();
@@ -99,6 +99,7 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
      * @throws IOException if an argument is unsuitable, or copying fails
      */
     public static void importDatabase(RocksDB source, Path directory) throws IOException {
+        RocksLibrary.load();
         DatabaseImport.run(source, directory);
     }
 

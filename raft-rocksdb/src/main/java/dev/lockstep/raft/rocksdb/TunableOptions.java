@@ -7,7 +7,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.DBOptions;
-import org.rocksdb.RocksDB;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -85,7 +84,7 @@ final class TunableOptions {
             throw invalid(Map.of(name, value));
         }
         Optional<String> warning = NumericOption.check(name, value);
-        RocksDB.loadLibrary();
+        RocksLibrary.load();
         database(Map.of(name, value)).close();
         family(Map.of(name, value)).close();
         warning.ifPresent(text -> LOG.warn("Check the settings of the store: {}", text));
