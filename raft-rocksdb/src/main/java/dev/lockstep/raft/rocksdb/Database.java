@@ -555,8 +555,11 @@ final class Database {
                 snapshots.forEach(db::releaseSnapshot);
                 db.cancelAllBackgroundWork(false);
                 compacting.lock(); // waits until the cancelled compaction has ended
-                compacting.unlock();
-                db.close();
+                try {
+                    db.close();
+                } finally {
+                    compacting.unlock();
+                }
                 writer.close();
                 options.close();
             }
