@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.loop.MessageSender;
 import dev.lockstep.raft.runtime.options.OptionsSource;
 import dev.lockstep.raft.runtime.peer.PeerRequest;
+import dev.lockstep.raft.runtime.peer.PeerRequestFormat;
 import dev.lockstep.raft.runtime.peer.PendingRequests;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -24,11 +25,17 @@ public interface AdminOwner extends OptionsSource, MessageSender {
 
     PendingRequests pending();
 
-    /** Finds the incarnation that runs on a node, in any role. There may be no response. */
+    /**
+     * Finds the incarnation that runs on a node, in any role. There may be no response, or two: a
+     * custom transport may drop the first request, and a new replica before 0.8 ignores the second.
+     */
     default void identify(NodeId node, long nowNanos, Consumer<ReplicaId> onResponse) {
-        PeerRequest.LogTime request = new PeerRequest.LogTime(nowNanos);
-        pending().expectSender(node, request, options().proposalTimeout(), onResponse);
-        boolean unused = sendSoon(Outbox.anyOn(node), request.toMessage());
+        PeerRequest.LogTime first = new PeerRequest.LogTime(nowNanos);
+        PeerRequest.Leadership second = PeerRequestFormat.leadership(nextId());
+        pending().expectSender(node, first, options().proposalTimeout(), onResponse);
+        pending().expectSender(second, options().proposalTimeout(), onResponse);
+        boolean unused = sendSoon(Outbox.anyOn(node), first.toMessage());
+        unused = sendSoon(Outbox.anyOn(node), second.toMessage());
     }
 
     /** Obtains an index that covers everything committed before this call, also on a witness. */

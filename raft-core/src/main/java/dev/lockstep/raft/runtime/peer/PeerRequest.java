@@ -30,7 +30,10 @@ public sealed interface PeerRequest<R> {
     /** Asks the leader how many others have persisted an index. Silence fails the call. */
     record CopyCount(long id, long index) implements PeerRequest<Integer> {}
 
-    /** Asks replicas whether they lead, and in which term. Repeated while a change waits. */
+    /**
+     * Asks replicas whether they lead, and in which term. Any response also shows which incarnation
+     * runs on a node. Repeated while a change waits.
+     */
     record Leadership(long id) implements PeerRequest<Long> {}
 
     /**

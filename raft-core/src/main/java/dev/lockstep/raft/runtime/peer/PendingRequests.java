@@ -62,6 +62,12 @@ public final class PendingRequests {
         expectOnce(new Asked(node, request.id()), limit, (from, reply) -> callback.accept(from));
     }
 
+    /** Passes the replica that responds to the callback, once, whether it leads or not. */
+    public void expectSender(
+            PeerRequest.Leadership request, Duration limit, Consumer<ReplicaId> callback) {
+        expectOnce(request.id(), limit, (from, reply) -> callback.accept(from));
+    }
+
     /** Returns the ID under which to ask the core for a read index. No client's read has it. */
     public long expectReadIndex(long unusedId, Duration limit, LongConsumer callback) {
         expectOnce(new Read(~unusedId), limit, (from, index) -> callback.accept((Long) index));

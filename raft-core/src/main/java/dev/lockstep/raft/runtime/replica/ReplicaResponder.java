@@ -1,6 +1,8 @@
 package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.message.ProposalReply;
+import dev.lockstep.raft.message.ProposalReply.Outcome;
 import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
@@ -36,6 +38,14 @@ record ReplicaResponder(
 
     @Override
     public void handle(ReplicaId from, PeerRequest.Leadership request) {
+        if (driver.isStopped()) {
+            return; // a response would show a replica that can take part in a change
+        }
+        if (driver.core().term() == 0) { // a reply needs a term, and the requester ignores this one
+            Outcome refusal = Outcome.NOT_LEADER;
+            admin.sendSoon(from, new ProposalReply(1, request.id(), refusal, 0, Payload.EMPTY));
+            return;
+        }
         // A change follows, to which a closing leader may never respond.
         boolean leads = driver.announced().leads() && !context.isClosing();
         count(replies.to(from, request.id()), 0, leads);
