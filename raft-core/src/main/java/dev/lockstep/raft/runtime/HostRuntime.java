@@ -12,6 +12,7 @@ import dev.lockstep.raft.runtime.capability.CapabilityTable;
 import dev.lockstep.raft.runtime.capability.HostAttributes;
 import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.group.MemoryReport;
+import dev.lockstep.raft.runtime.health.PluginCheck;
 import dev.lockstep.raft.runtime.health.Refusals;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.loop.ApplicationExecutor;
@@ -175,6 +176,7 @@ public final class HostRuntime {
         workers = rollback;
         clock = parts.clock();
         memory = parts.memory();
+        PluginCheck plugins = new PluginCheck(store);
         RecentErrors errors = new RecentErrors(clock);
         metrics = GuardedMetrics.of(parts.metrics());
         List<RaftListener> listeners = new ArrayList<>(List.of(errors, parts.listener()));
@@ -330,7 +332,9 @@ public final class HostRuntime {
                                 writer.faults(),
                                 memory,
                                 refusals,
-                                listener),
+                                listener,
+                                // A simulated network has no handshake.
+                                workers.canStall() ? plugins::bootCheckSkipped : () -> {}),
                         failStop));
         rollback.started(transport::close);
         EventLoop lent = transport.loop();
@@ -360,6 +364,7 @@ public final class HostRuntime {
                         capabilities,
                         witnessCheck,
                         unlisted::lookUpMembers);
+        Runnable unusedSource = findings.addSource(plugins::findings);
         Runnable report =
                 new FailureReporter(self.node(), failStop, groups, listener, this::groupsHalted);
         if (workers.canStall()) {

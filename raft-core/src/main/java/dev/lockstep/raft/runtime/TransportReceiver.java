@@ -16,6 +16,7 @@ import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.opening.GroupCensus;
 import dev.lockstep.raft.runtime.peer.PeerRequest;
 import dev.lockstep.raft.runtime.peer.PeerRequestFormat;
+import dev.lockstep.raft.runtime.plugin.RememberedBoots;
 import dev.lockstep.raft.runtime.turn.CoreLoop;
 import dev.lockstep.raft.runtime.witness.WitnessGroups;
 import dev.lockstep.raft.spi.Envelope;
@@ -51,9 +52,14 @@ final class TransportReceiver implements Transport.Receiver, PeerRequest.HostHan
     private final MemoryBudget memory;
     private final Refusals refusals;
     private final RaftListener listener;
+    private final Runnable onSkippedBootCheck;
+    private final PeerBoots remembered = new RememberedBoots();
 
     /** The accepted boot of each peer, on which the leaders' match indexes are based. */
     private final Map<NodeId, HostIdentity> accepted = new ConcurrentHashMap<>();
+
+    /** Not volatile: another thread would only repeat the check that follows the first message. */
+    private boolean hasReceived;
 
     TransportReceiver(
             CoreLoops loops,
@@ -64,7 +70,8 @@ final class TransportReceiver implements Transport.Receiver, PeerRequest.HostHan
             FaultRecorder faults,
             MemoryBudget memory,
             Refusals refusals,
-            RaftListener listener) {
+            RaftListener listener,
+            Runnable onSkippedBootCheck) {
         this.loops = loops;
         this.failureDetector = loops.first().failureDetector();
         this.attributes = attributes;
@@ -75,13 +82,15 @@ final class TransportReceiver implements Transport.Receiver, PeerRequest.HostHan
         this.memory = memory;
         this.refusals = refusals;
         this.listener = listener;
+        this.onSkippedBootCheck = onSkippedBootCheck;
     }
 
     @Override
     public PeerBoots peerBoots() {
         PeerBoots stored = store.peerBoots();
+        PeerBoots boots = PeerBoots.NONE.equals(stored) ? remembered : stored;
         return (peer, callback) ->
-                stored.meet(
+                boots.meet(
                         peer,
                         refusal -> {
                             if (refusal == null) {
@@ -125,6 +134,12 @@ final class TransportReceiver implements Transport.Receiver, PeerRequest.HostHan
 
     @Override
     public void received(Envelope envelope) {
+        if (!hasReceived) {
+            hasReceived = true;
+            if (accepted.isEmpty()) {
+                onSkippedBootCheck.run();
+            }
+        }
         failureDetector.heard(envelope.from().node());
         if (PeerRequestFormat.dispatch(envelope, this, census.pending)
                 || witnesses.drops(envelope)) {

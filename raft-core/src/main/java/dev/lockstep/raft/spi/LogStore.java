@@ -29,6 +29,17 @@ import org.jspecify.annotations.Nullable;
  * <p>The host acknowledges votes and entries as soon as {@link #sync} returns, so synced writes
  * must survive a power loss. A {@link DiskFullException} is recoverable. After any other {@link
  * IOException} from a write or sync, the store must refuse all further writes.
+ *
+ * <h2>Buffers</h2>
+ *
+ * <p>The store may keep the entries that it is given. The host keeps those that it reads, so the
+ * store must never reuse the arrays of their payloads.
+ *
+ * <h2>Default methods</h2>
+ *
+ * <p>Override {@link #peerBoots}, {@link #recordFault}, {@link #recordedFault}, {@link
+ * #recordDifference} and {@link #recordedDifference}. Their defaults turn {@linkplain
+ * StoreGuarantees safety guarantees} off. The other defaults cost only speed or features.
  */
 public interface LogStore extends AutoCloseable {
     /** Returns the host's identity in the current boot. */
@@ -272,7 +283,7 @@ public interface LogStore extends AutoCloseable {
      * removed} since. Called on the log thread.
      */
     default @Nullable Fault recordedFault(GroupId group) {
-        return null;
+        return StoreGuarantees.defaultFault(group);
     }
 
     /**
@@ -288,12 +299,12 @@ public interface LogStore extends AutoCloseable {
 
     /**
      * Returns what {@link #recordDifference} has last stored, or an empty value (the default) if
-     * nothing. Called on the log thread.
+     * nothing. Called on the log thread, also for groups that are not stored.
      *
      * @since 0.6
      */
     default OptionalLong recordedDifference(GroupId group) {
-        return OptionalLong.empty();
+        return StoreGuarantees.defaultDifference(group);
     }
 
     /**
@@ -331,7 +342,10 @@ public interface LogStore extends AutoCloseable {
         return List.of();
     }
 
-    /** Returns the durable record of peers' boots. The default is {@link PeerBoots#NONE}. */
+    /**
+     * Returns the durable record of peers' boots. With {@link PeerBoots#NONE}, the default, the
+     * host remembers boots only until it stops.
+     */
     default PeerBoots peerBoots() {
         return PeerBoots.NONE;
     }

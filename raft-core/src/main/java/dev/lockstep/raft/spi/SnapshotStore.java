@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  * only the snapshot concerned, never the log.
  */
 public interface SnapshotStore {
-    /** Returns a group's published snapshots in ascending index order. */
+    /**
+     * Returns a group's published snapshots in ascending index order. A snapshot may be published
+     * at the position of an earlier one, which the store may then replace or keep.
+     */
     List<SnapshotId> list(GroupId group) throws IOException;
 
     /**
@@ -84,14 +87,15 @@ public interface SnapshotStore {
     InputStream open(GroupId group, SnapshotId id) throws IOException;
 
     /**
-     * Reads a chunk of a published snapshot for sending.
+     * Reads a chunk of a published snapshot for sending. The caller keeps it, so its array must not
+     * be reused.
      *
      * @return up to {@code maxBytes} bytes starting at {@code offset}; empty at the end of the file
      * @throws java.io.FileNotFoundException if the snapshot does not exist
      */
     Payload read(GroupId group, SnapshotId id, long offset, int maxBytes) throws IOException;
 
-    /** Deletes the published snapshot at a position, if it exists. */
+    /** Deletes the published snapshots at a position, if there are any. */
     void delete(GroupId group, LogPosition position) throws IOException;
 
     /** Quarantines a corrupt snapshot: it is no longer listed, but its data is kept. */

@@ -61,7 +61,7 @@ public interface Transport extends AutoCloseable {
     /**
      * Queues a message for the next {@link #flush}. Must be thread-safe and must not block.
      * Messages from one thread to one node stay in order within a {@link Lane}. If this method
-     * throws, the message is treated as lost.
+     * throws, the message is treated as lost. It never changes, so it may be encoded later.
      *
      * @return {@code false} only if the message was not and never will be sent, because there is no
      *     connection or the lane's queue is full
@@ -149,7 +149,7 @@ public interface Transport extends AutoCloseable {
             return false;
         }
 
-        /** Delivers a message. */
+        /** Delivers a message. The host keeps it, so its payloads' arrays must not be reused. */
         void received(Envelope envelope);
 
         /**

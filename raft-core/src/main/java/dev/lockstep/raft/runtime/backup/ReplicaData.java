@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
+import dev.lockstep.raft.runtime.plugin.StoreReads;
 import dev.lockstep.raft.spi.LogStore;
 import java.io.IOException;
 import java.io.InputStream;
@@ -59,7 +60,7 @@ public interface ReplicaData {
             @Override
             public void entries(EntryConsumer consumer) throws IOException {
                 for (long next = base().index() + 1; next <= last; ) {
-                    List<Entry> read = store.read(group, next, READ_BYTES);
+                    List<Entry> read = StoreReads.entries(store, group, next, READ_BYTES);
                     int count = (int) Math.min(read.size(), last - next + 1);
                     consumer.accept(read.subList(0, count));
                     next += count;
@@ -71,7 +72,7 @@ public interface ReplicaData {
     private static SnapshotId id(LogStore store, GroupId group, RecoveredReplica replica)
             throws IOException {
         SnapshotMeta wanted = replica.snapshot();
-        for (SnapshotId id : store.snapshots().list(group)) {
+        for (SnapshotId id : StoreReads.snapshots(store.snapshots(), group)) {
             if (wanted != null && id.position().equals(wanted.position())) {
                 return id;
             }

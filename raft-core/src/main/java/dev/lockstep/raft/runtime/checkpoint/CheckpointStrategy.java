@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.PartialSnapshot;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
+import dev.lockstep.raft.runtime.plugin.StoreReads;
 import dev.lockstep.raft.runtime.strategy.ExpiringFiles;
 import dev.lockstep.raft.runtime.strategy.Receipt;
 import dev.lockstep.raft.runtime.strategy.StreamStrategy;
@@ -170,7 +171,7 @@ public final class CheckpointStrategy extends StreamStrategy implements Expiring
     @Override
     public List<SnapshotId> list() throws IOException {
         List<SnapshotId> all = new ArrayList<>();
-        for (SnapshotId id : store.list(group)) {
+        for (SnapshotId id : StoreReads.snapshots(store, group)) {
             Checkpoints.Published found = checkpoints.at(id.position());
             all.add(found == null ? id : found.layout.id);
         }

@@ -11,6 +11,7 @@ import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.files.BusyFiles;
 import dev.lockstep.raft.runtime.files.ProgressRecord;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.plugin.StoreReads;
 import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.SnapshotReader;
 import dev.lockstep.raft.spi.SnapshotSection;
@@ -127,7 +128,7 @@ final class Checkpoints {
     }
 
     @Nullable SnapshotId referenceAt(LogPosition position) throws IOException {
-        return store.list(group).stream()
+        return StoreReads.snapshots(store, group).stream()
                 .filter(id -> id.position().equals(position))
                 .findAny()
                 .orElse(null);

@@ -9,6 +9,7 @@ import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
+import dev.lockstep.raft.runtime.plugin.StoreReads;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.IOException;
@@ -39,7 +40,7 @@ final class StoredCommands {
         long next = snapshot == null ? 1 : snapshot.position().index() + 1;
         try {
             while (!commands.hasSeen() && next <= replica.lastIndex()) {
-                List<Entry> page = store.read(group, next, PAGE_BYTES);
+                List<Entry> page = StoreReads.entries(store, group, next, PAGE_BYTES);
                 page.forEach(commands::inspect);
                 next += page.size();
             }

@@ -12,6 +12,7 @@ import dev.lockstep.raft.runtime.log.GroupAccount;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
+import dev.lockstep.raft.runtime.plugin.StoreReads;
 import dev.lockstep.raft.runtime.turn.CoreDriver;
 import dev.lockstep.raft.runtime.turn.GroupContext;
 import dev.lockstep.raft.spi.EventLoop;
@@ -92,7 +93,7 @@ final class EntryLoader {
             return;
         }
         try {
-            List<Entry> entries = store.read(group, effect.from(), maxBytes);
+            List<Entry> entries = StoreReads.entries(store, group, effect.from(), maxBytes);
             long bytes =
                     GroupAccount.wholeUnits(entries.stream().mapToLong(Entry::weightBytes).sum());
             if (bytes > page.bytes()) {

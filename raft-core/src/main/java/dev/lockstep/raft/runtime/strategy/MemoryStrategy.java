@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.PartialSnapshot;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
+import dev.lockstep.raft.runtime.plugin.StoreReads;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.StateMachine;
@@ -74,7 +75,7 @@ public class MemoryStrategy implements SnapshotStrategy {
 
     @Override
     public List<SnapshotId> list() throws IOException {
-        return store.list(group);
+        return StoreReads.snapshots(store, group);
     }
 
     @Override

@@ -1,0 +1,5 @@
+/** Makes up for what a custom store may omit or get wrong. */
+@NullMarked
+package dev.lockstep.raft.runtime.plugin;
+
+import org.jspecify.annotations.NullMarked;

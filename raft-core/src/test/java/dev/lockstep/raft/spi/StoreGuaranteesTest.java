@@ -1,0 +1,82 @@
+package dev.lockstep.raft.spi;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.model.GroupId;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class StoreGuaranteesTest {
+    /** Returns a store that inherits some defaults, and fails the test if it is written to. */
+    private static LogStore inheriting(String... methods) {
+        InvocationHandler handler =
+                (self, method, args) -> {
+                    if (List.of(methods).contains(method.getName())) {
+                        return InvocationHandler.invokeDefault(self, method, args);
+                    }
+                    return switch (method.getName()) {
+                        case "peerBoots" -> (PeerBoots) (peer, callback) -> callback.accept(null);
+                        case "recordedDifference" -> OptionalLong.of(0);
+                        case "recordedFault" -> throw new IllegalArgumentException("unknown group");
+                        default -> throw new UnknownError(method.getName());
+                    };
+                };
+        return (LogStore)
+                Proxy.newProxyInstance(
+                        LogStore.class.getClassLoader(), new Class<?>[] {LogStore.class}, handler);
+    }
+
+    @Test
+    void storeWithItsOwnMethodsLacksNothing() {
+        assertThat(StoreGuarantees.missingFrom(inheriting())).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"peerBoots", "recordedFault", "recordedDifference"})
+    void defaultIsFoundBehindAProxy(String method) {
+        assertThat(StoreGuarantees.missingFrom(inheriting(method)))
+                .singleElement()
+                .asString()
+                .contains(method);
+    }
+
+    @Test
+    void groupWithTheNameOfTheProbeGetsNoMarker() {
+        LogStore store = inheriting("recordedFault", "recordedDifference");
+
+        assertThat(store.recordedFault(GroupId.of("lockstep.probe"))).isNull();
+        assertThat(store.recordedDifference(GroupId.of("lockstep.probe"))).isEmpty();
+    }
+
+    /** A new default that costs safety belongs in StoreGuarantees, and any other in this list. */
+    @Test
+    void everyDefaultIsClassified() {
+        String safety = "peerBoots recordFault recordedFault recordDifference recordedDifference";
+        String others =
+                """
+                makeReplicas replica holds prefetch sync bytesPerSync isCopy crowding diskFull
+                lookForRoom isFull limitBytes usedBytes isFreeing volumes recordCapabilities
+                recordedCapabilities suspend interrupted keepDiverged openDiverged writesConcurrently
+                usableBytes bytesPerSecond throttle connect maxMessageBytes certificateChain
+                trustedAuthorities findings
+                """;
+
+        assertThat(
+                        Stream.of(
+                                        Storage.class,
+                                        LogStore.class,
+                                        SnapshotStore.class,
+                                        Transport.class)
+                                .flatMap(type -> Stream.of(type.getMethods()))
+                                .filter(Method::isDefault)
+                                .map(Method::getName))
+                .containsOnly((safety + " " + others).split("\\s+"));
+    }
+}
