@@ -5,7 +5,10 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.Lane;
+import java.util.ArrayDeque;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -18,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * its receiver throws. This class is thread-safe.
  */
 final class DeliveryChecker {
+    /** Bounds the memory of the received envelopes that are compared again later. */
+    private static final int KEPT_ENVELOPES = 256;
+
     private record Flow(Thread thread, HostIdentity from, NodeId to, Lane lane) {}
 
     private record Sent(Flow flow, Envelope envelope) {}
@@ -29,6 +35,7 @@ final class DeliveryChecker {
     private final Map<Flow, Long> latest = new ConcurrentHashMap<>();
     private final Set<Long> delivered = ConcurrentHashMap.newKeySet();
     private final Set<Long> rejected = ConcurrentHashMap.newKeySet();
+    private final Queue<Envelope> recent = new ArrayDeque<>();
     private final AtomicLong ids = new AtomicLong(Long.MIN_VALUE / 3);
     private final AtomicReference<@Nullable AssertionError> violation = new AtomicReference<>();
 
@@ -69,6 +76,18 @@ final class DeliveryChecker {
                 previous == null || previous < id,
                 "messages from one thread to one node must stay in order within a lane");
         checkRejection(id);
+        recent.add(envelope);
+        checkKept(KEPT_ENVELOPES);
+    }
+
+    /** Compares received envelopes again, except for the given number of the latest. */
+    synchronized void checkKept(int except) {
+        while (recent.size() > except) {
+            Envelope kept = recent.remove();
+            require(
+                    Objects.requireNonNull(sent.get(kept.group())).envelope().equals(kept),
+                    "a transport must not reuse the arrays of a message that it has delivered");
+        }
     }
 
     private void checkRejection(long id) {

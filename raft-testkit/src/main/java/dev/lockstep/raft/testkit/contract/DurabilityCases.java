@@ -1,6 +1,9 @@
 package dev.lockstep.raft.testkit.contract;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -94,6 +97,30 @@ abstract class DurabilityCases extends StorageCases {
                     last,
                     store().replica(GROUP).lastIndex(),
                     "a synced truncation must survive a crash");
+        }
+    }
+
+    @Test
+    void removalsSurvive() throws Exception {
+        for (int round = 1; round <= CRASHES; round++) {
+            ReplicaId removed = store().replica(GROUP).id();
+            append(GROUP, List.of());
+            store().sync();
+            store().remove(GROUP);
+            crashAndReopen();
+            assertNotEquals(removed, store().replica(GROUP).id(), "a removal must survive a crash");
+        }
+    }
+
+    @Test
+    void peerBootsSurvive() throws Exception {
+        HostIdentity peer = Samples.identity(Samples.CLUSTER, Samples.N2);
+        for (int round = 1; round <= CRASHES; round++) {
+            HostIdentity next = peer.next(round);
+            assertNull(meet(next), "PeerBoots must accept a peer's next boot");
+            crashAndReopen();
+            assertNotNull(meet(peer), "an accepted boot must survive a crash");
+            peer = next;
         }
     }
 

@@ -7,13 +7,17 @@ import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.PeerBoots;
+import dev.lockstep.raft.spi.PeerResolver;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.Transport;
 import java.io.IOException;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Plays the host of one transport and checks how the transport calls it. */
@@ -32,6 +36,9 @@ final class Endpoint implements Transport.Receiver {
     private final AtomicBoolean closing = new AtomicBoolean();
     private final AtomicBoolean bootsRequested = new AtomicBoolean();
     private final Set<NodeId> approved = ConcurrentHashMap.newKeySet();
+    private final AtomicReference<BooleanSupplier> isLastRunIntact =
+            new AtomicReference<>(() -> true);
+    private final Set<Thread> sending = ConcurrentHashMap.newKeySet();
     private volatile @Nullable EventLoop loop;
 
     Endpoint(HostIdentity identity, Transport transport, DeliveryChecker checker) {
@@ -41,13 +48,21 @@ final class Endpoint implements Transport.Receiver {
     }
 
     void start(Peers peers) throws IOException {
-        transport.start(identity, peers, this);
+        PeerResolver resolver =
+                node -> {
+                    checker.require(
+                            !sending.contains(Thread.currentThread()),
+                            "Transport.send must not block, so it must not call the PeerResolver");
+                    return peers.resolver().resolve(node);
+                };
+        transport.start(identity, new Peers(peers.nodes(), resolver), this);
         loop = transport.loop();
     }
 
     /** Returns the queued envelope, or null if the transport refused it. */
     @Nullable Envelope send(NodeId to, Message message) {
         Envelope envelope = checker.register(identity, to, message);
+        sending.add(Thread.currentThread());
         try {
             if (!transport.send(to, envelope)) {
                 checker.rejected(envelope);
@@ -56,6 +71,8 @@ final class Endpoint implements Transport.Receiver {
         } catch (RuntimeException e) {
             checker.sendFailure = e; // allowed: the message counts as lost
             return null;
+        } finally {
+            sending.remove(Thread.currentThread());
         }
         return envelope;
     }
@@ -93,6 +110,17 @@ final class Endpoint implements Transport.Receiver {
                 "a peer must pass Receiver.peerBoots before its messages are delivered");
         inBatch = true;
         checker.received(identity.node(), envelope);
+    }
+
+    /** Each envelope has a group of its own, so a run has only one. */
+    @Override
+    public void receivedRun(List<Envelope> run) {
+        checker.require(run.size() == 1, "a run must have one group, sender and type");
+        List<Envelope> copy = List.copyOf(run);
+        BooleanSupplier previous = isLastRunIntact.getAndSet(() -> copy.equals(run));
+        checker.require(
+                previous.getAsBoolean(), "the list of a run must not be changed afterwards");
+        copy.forEach(this::received);
     }
 
     @Override

@@ -144,6 +144,7 @@ final class Endpoints {
                     "Transport.close must not throw",
                     started.stream().map(endpoint -> endpoint::close));
         }
+        checker.checkKept(0);
         checker.check();
     }
 }

@@ -56,9 +56,7 @@ abstract class FaultCases extends StorageCases {
         OptionalLong none = OptionalLong.empty();
         store().recordDifference(GROUP, scheme);
         store().recordDifference(GROUP, scheme); // the host retries
-        Assumptions.assumeTrue(
-                store().recordedDifference(GROUP).isPresent(),
-                "implement LogStore.recordDifference, or a replica that differs may answer after a restart");
+        assumeRecordedDifference();
 
         reopen();
         assertEquals(scheme, store().recordedDifference(GROUP), "it must survive a restart");
@@ -107,6 +105,27 @@ abstract class FaultCases extends StorageCases {
             crashAndReopen();
             assertNull(store().recordedFault(GROUP), "a cleared fault must not return");
         }
+    }
+
+    @Test
+    void differenceSurvivesACrash() throws Exception {
+        append(GROUP, List.of());
+        store().sync();
+        for (int round = 1; round <= CRASHES; round++) {
+            OptionalLong scheme = OptionalLong.of(round - 1); // 0 is a scheme too
+            store().recordDifference(GROUP, OptionalLong.of(-7));
+            assumeRecordedDifference();
+            store().recordDifference(GROUP, scheme);
+            crashAndReopen();
+            assertEquals(
+                    scheme, store().recordedDifference(GROUP), "a difference must survive a crash");
+        }
+    }
+
+    private void assumeRecordedDifference() {
+        Assumptions.assumeTrue(
+                store().recordedDifference(GROUP).isPresent(),
+                "implement LogStore.recordDifference, or a replica that differs may answer after a restart");
     }
 
     @Test

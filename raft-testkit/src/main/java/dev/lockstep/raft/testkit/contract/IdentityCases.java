@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.lockstep.raft.model.ClusterId;
-import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RecoveredReplica;
@@ -18,15 +17,13 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
-import dev.lockstep.raft.spi.PeerBoots;
+import dev.lockstep.raft.spi.ReplicaWrite;
 import dev.lockstep.raft.spi.StoredReplica;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
+import java.util.UUID;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -174,11 +171,23 @@ abstract class IdentityCases extends StorageCases {
         checkLog(OTHER, Samples.entries(2, 1, 2), "LogStore.remove must not affect other groups");
     }
 
+    /** Otherwise the new incarnation could bootstrap a second history of the group. */
+    @Test
+    void removalIsRememberedAcrossRestarts() throws IOException {
+        store().append(new ReplicaWrite(GROUP, Samples.FOUNDING, null, 0, List.of()));
+        store().sync();
+        assertTrue(store().holds(GROUP.key()), "a replica with a bootstrap record must be listed");
+        store().remove(GROUP);
+        ReplicaId next = store().replica(GROUP).id();
+        reopen();
+        RecoveredReplica replica = store().replica(GROUP);
+        assertEquals(next, replica.id(), "an existing replica must keep its incarnation");
+        assertNull(replica.founding(), "LogStore.remove must delete the bootstrap record");
+        assertNotNull(replica.beganAnew(), "beganAnew must survive a restart");
+    }
+
     @Test
     void peerBootsAreRemembered() throws IOException {
-        Assumptions.assumeFalse(
-                store().peerBoots().equals(PeerBoots.NONE),
-                "the store does not record peers' boots");
         HostIdentity first = Samples.identity(Samples.CLUSTER, Samples.N2);
         HostIdentity second = first.next(2);
         assertNull(meet(second), "PeerBoots must accept an unknown peer");
@@ -187,14 +196,22 @@ abstract class IdentityCases extends StorageCases {
         assertNull(meet(second.next(3)), "PeerBoots must accept a peer's next boot");
     }
 
-    private @Nullable Fault meet(HostIdentity peer) {
-        CompletableFuture<@Nullable Fault> verdict = new CompletableFuture<>();
-        store().peerBoots().meet(peer, verdict::complete);
-        assertDoesNotThrow(
-                () -> {
-                    verdict.get(30, TimeUnit.SECONDS);
-                },
-                "PeerBoots.meet must call its callback");
-        return verdict.join();
+    @Test
+    void peerBootsAreComparedWithinOneDirectory() {
+        HostIdentity first = Samples.identity(Samples.CLUSTER, Samples.N2);
+        HostIdentity second = first.next(2);
+        assertNull(meet(first), "PeerBoots must accept an unknown peer");
+        assertNull(meet(second), "PeerBoots must accept a peer's next boot");
+        assertNull(meet(second), "PeerBoots must accept a boot that connects again");
+        String rule = "PeerBoots must reject a copy that has started as often, or more often";
+        assertNotNull(meet(first.next(7)), rule);
+        assertNotNull(meet(first.next(7).next(8)), rule);
+        assertNull(meet(second), "PeerBoots must not record a boot that it rejects");
+        assertNull(
+                meet(Samples.identity(Samples.CLUSTER, Samples.N3)),
+                "PeerBoots must keep peers apart");
+        assertNull(
+                meet(new HostIdentity(Samples.CLUSTER, Samples.N2, new UUID(1, 2), 1, 3)),
+                "PeerBoots must accept a peer's new directory");
     }
 }

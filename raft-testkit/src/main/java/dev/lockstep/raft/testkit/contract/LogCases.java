@@ -1,12 +1,16 @@
 package dev.lockstep.raft.testkit.contract;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
@@ -14,6 +18,7 @@ import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.WrittenLog;
 import dev.lockstep.raft.spi.ReplicaWrite;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -68,6 +73,20 @@ abstract class LogCases extends StorageCases {
                 Samples.FOUNDING.completed(),
                 replica.founding(),
                 "the last bootstrap record written must be recovered");
+    }
+
+    @Test
+    void voteWithinAStoredTermIsRecovered() throws IOException {
+        HardState entered = new HardState(5, null);
+        HardState voted = entered.withVote(Samples.replica(Samples.N2));
+        HardState promised = voted.withPromise(9);
+        for (HardState next : List.of(entered, voted, promised, promised.withTerm(6))) {
+            store().append(new ReplicaWrite(GROUP, null, next, 0, List.of()));
+            assertEquals(
+                    next,
+                    syncAndRecover().hardState(),
+                    "every change of the hard state must be stored, also within one term");
+        }
     }
 
     @Test
@@ -145,6 +164,94 @@ abstract class LogCases extends StorageCases {
         assertTrue(
                 replica.lastTimestampMillis() >= former.get(former.size() - 1).timestampMillis(),
                 "lastTimestampMillis must cover former entries too");
+    }
+
+    @Test
+    void shorterReplacementLeavesNoOldTail() throws IOException {
+        append(GROUP, Samples.entries(1, 1, 10));
+        store().sync();
+        List<Entry> replacement = Samples.entries(2, 4, 5);
+        store().append(new ReplicaWrite(GROUP, null, null, 4, replacement));
+        String rule = "truncateFrom must discard the whole suffix, not only overwrite entries";
+        checkLog(GROUP, replacement, rule);
+        assertEquals(5, syncAndRecover().lastIndex(), rule);
+        checkLog(GROUP, replacement, rule);
+        checkAbsent(6);
+    }
+
+    @Test
+    void entriesThatWereReadDoNotChange() throws IOException {
+        List<Entry> entries = Samples.entries(1, 1, 20);
+        append(GROUP, entries);
+        syncAndRecover();
+        List<List<Entry>> pages = new ArrayList<>();
+        for (Entry entry : entries) {
+            pages.add(store().read(GROUP, entry.index(), 1));
+        }
+        store().append(new ReplicaWrite(GROUP, null, null, 1, Samples.entries(2, 1, 20)));
+        store().sync();
+        assertEquals(
+                entries.stream().map(List::of).toList(),
+                pages,
+                "LogStore.read must not reuse the arrays or lists that it has returned");
+    }
+
+    @Test
+    void compactionOfTheWholeLogKeepsItsEnd() throws IOException {
+        List<Entry> entries = Samples.entriesOfEveryKind();
+        Entry last = entries.get(entries.size() - 1);
+        store().append(new ReplicaWrite(GROUP, Samples.FOUNDING, VOTED, 0, entries));
+        store().sync();
+        writeSnapshot(GROUP, last.term(), last.index());
+        store().append(new ReplicaWrite(GROUP, null, null, 0, last.position(), List.of()));
+        RecoveredReplica replica = syncAndRecover();
+        assertEquals(last.index(), replica.lastIndex(), "an empty log must end at its base");
+        assertEquals(List.of(), replica.terms(), "an empty log must have no terms");
+        assertEquals(List.of(), replica.configurations(), "compaction must discard configurations");
+        assertEquals(
+                Samples.FOUNDING, replica.founding(), "compaction must keep the bootstrap record");
+        assertTrue(
+                replica.lastTimestampMillis() >= last.timestampMillis(),
+                "lastTimestampMillis must cover compacted entries too");
+    }
+
+    @Test
+    void snapshotBeforeTheBaseIsNotRecovered() throws IOException {
+        append(GROUP, Samples.entries(1, 1, 10));
+        store().sync();
+        writeSnapshot(GROUP, 1, 4);
+        LogPosition base = writeSnapshot(GROUP, 1, 8).position();
+        store().append(new ReplicaWrite(GROUP, null, null, 0, base, List.of()));
+        store().sync();
+        snapshots().setAside(GROUP, base);
+        assertNull(
+                syncAndRecover().snapshot(), "the recovered snapshot must not be before the base");
+        checkLog(GROUP, Samples.entries(1, 9, 10), "the loss of a snapshot must keep the log");
+    }
+
+    /** The other names would match a comparison by prefix, or one that ignores case. */
+    @Test
+    void compactionAndResetSpareOtherGroups() throws IOException {
+        List<GroupId> others = List.of(OTHER, GroupId.of("Orders"), GroupId.of("orders-1"));
+        List<Entry> entries = Samples.entries(1, 1, 10);
+        append(GROUP, entries);
+        for (GroupId other : others) {
+            store().replica(other);
+            append(other, entries);
+        }
+        store().sync();
+        LogPosition base = writeSnapshot(GROUP, 1, 8).position();
+        store().append(new ReplicaWrite(GROUP, null, null, 0, base, List.of()));
+        store().sync();
+        writeSnapshot(GROUP, 2, 20); // resets the log at the next open
+        syncAndRecover();
+        String rule = "a compaction or reset must affect only its own group";
+        for (GroupId other : others) {
+            RecoveredReplica replica = assertDoesNotThrow(() -> store().replica(other), rule);
+            assertEquals(LogPosition.ZERO, replica.base(), rule);
+            assertNull(replica.snapshot(), rule);
+            checkLog(other, entries, rule);
+        }
     }
 
     @Test

@@ -37,12 +37,14 @@ import dev.lockstep.raft.message.RequestVote;
 import dev.lockstep.raft.message.Resignation;
 import dev.lockstep.raft.message.SleepReply;
 import dev.lockstep.raft.message.SnapshotChunk;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.message.StateReport;
 import dev.lockstep.raft.message.StateVerdict;
 import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.message.VoteReply;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.InitialStore;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
@@ -53,6 +55,7 @@ import dev.lockstep.raft.spi.Lane;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /** Messages whose fields differ from each other and exceed 32 bits, to expose encoding mistakes. */
 final class SampleMessages {
@@ -81,8 +84,36 @@ final class SampleMessages {
 
     /** Returns the content that hosts work without, as they do with a peer of an older release. */
     static List<Message> optional() {
+        List<Message> all = new ArrayList<>(optionalWithoutVariants());
+        StateHash inParts =
+                new StateHash(INDEX, -ID, ID, false, 0, -7, -5, Map.of(-ID, INDEX, TERM, -3L));
+        all.add(new StateVerdict(TERM, StateHash.Part.MACHINE, inParts));
+        for (Standing standing : Standing.values()) {
+            all.add(new StateReport(TERM, inParts, standing, INDEX - 1));
+        }
+        for (boolean flag : new boolean[] {false, true}) {
+            all.add(new CheckState(ID, INDEX, flag, !flag));
+            all.add(new LogTimeReply(ID, INDEX, flag));
+            all.add(
+                    new FoundingState(
+                            List.of(Samples.N1),
+                            null,
+                            false,
+                            List.of(),
+                            FoundingState.Commands.POSSIBLE,
+                            FoundingState.Topic.RECORD,
+                            new InitialStore(flag, OptionalLong.of(flag ? -ID : 0))));
+        }
+        return all;
+    }
+
+    private static List<Message> optionalWithoutVariants() {
         List<NodeId> founders = List.of(Samples.N1, Samples.N2);
         return List.of(
+                new CheckCommands(ID, List.of(Payload.of("a"), Payload.EMPTY)),
+                new RequestLogTime(ID),
+                new RequestAttributes(ID, INDEX),
+                new AttributesReply(ID, Map.of("client", "n1:7100", "zone", "a")),
                 new FetchSnapshot(INDEX, SNAPSHOT, INDEX + 1, true),
                 new CompressedChunk(SNAPSHOT, INDEX, 2000, Samples.payload(1000)),
                 new ReplicaClosed(),
@@ -152,11 +183,7 @@ final class SampleMessages {
                                 new EntryCopy(entries.get(0)),
                                 new RequestSleep(TERM, POSITION, INDEX),
                                 new CountCopies(ID, INDEX),
-                                new CheckState(ID, INDEX, true),
-                                new CheckCommands(ID, List.of(Payload.of("a"), Payload.EMPTY)),
-                                new RequestLogTime(ID),
-                                new RequestAttributes(ID, INDEX),
-                                new AttributesReply(ID, Map.of("client", "n1:7100", "zone", "a")),
+                                new CountCopies(-ID, 0),
                                 new FoundingState(List.of(Samples.N1, Samples.N2), null, false)));
         all.addAll(withFlags(true));
         all.addAll(withFlags(false));
@@ -199,7 +226,6 @@ final class SampleMessages {
                 new StateReport(TERM, new StateHash(INDEX, -ID, ID, flag, flag ? -5 : 0)),
                 new SleepReply(TERM, INDEX, flag),
                 new HostQuestion(claims),
-                new HostAnswer(ID, INDEX, claims),
-                new LogTimeReply(ID, INDEX, flag));
+                new HostAnswer(ID, INDEX, claims));
     }
 }

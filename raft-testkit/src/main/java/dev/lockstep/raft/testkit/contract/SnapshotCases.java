@@ -3,6 +3,7 @@ package dev.lockstep.raft.testkit.contract;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,6 +20,7 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -58,6 +60,59 @@ abstract class SnapshotCases extends StorageCases {
                 List.of(first, second, third),
                 snapshots().list(GROUP),
                 "SnapshotStore.list must be in ascending index order");
+    }
+
+    /** A durable state's full snapshot may follow its snapshot by reference. */
+    @Test
+    void secondSnapshotAtOnePositionIsPublished() throws IOException {
+        snapshots().write(GROUP, Samples.meta(1, 9), out -> {});
+        SnapshotImage image = SnapshotImage.of(GROUP, 1, 9);
+        String rule = "a snapshot must be published even if its position has one";
+        assertDoesNotThrow(() -> writeSnapshot(GROUP, 1, 9), rule);
+        checkSnapshot(image, rule);
+        syncAndRecover();
+        checkSnapshot(image, rule);
+        snapshots().delete(GROUP, image.id().position());
+        checkNoneListed("SnapshotStore.delete must delete every snapshot at the position");
+    }
+
+    @Test
+    void deletionsSpareOtherGroups() throws IOException {
+        SnapshotImage written = SnapshotImage.of(OTHER, 1, 8);
+        SnapshotImage downloading = SnapshotImage.of(OTHER, 1, 9);
+        writeSnapshot(OTHER, 1, 8);
+        downloading.send(snapshots());
+        snapshots().delete(GROUP, writeSnapshot(GROUP, 1, 8).position());
+        snapshots().setAside(GROUP, writeSnapshot(GROUP, 1, 8).position());
+        SnapshotImage.of(GROUP, 1, 9).sendChunk(snapshots(), 0);
+        snapshots().abandon(GROUP);
+        store().remove(GROUP);
+        String rule = "deleting a snapshot, a download or a replica must spare other groups";
+        assertDoesNotThrow(() -> downloading.prove(snapshots()), rule);
+        checkSnapshot(written, rule);
+        checkSnapshot(downloading, rule);
+    }
+
+    @Test
+    void divergedStateIsNoSnapshot() throws IOException {
+        try {
+            snapshots().keepDiverged(GROUP, Samples.meta(1, 9), SnapshotImage.CONTENT);
+        } catch (UnsupportedOperationException e) {
+            Assumptions.abort("SnapshotStore.keepDiverged is not implemented");
+        }
+        String rule = "only openDiverged may return a diverged state";
+        checkNoneListed(rule);
+        assertNull(syncAndRecover().snapshot(), rule);
+    }
+
+    @Test
+    void chunksThatWereReadDoNotChange() throws IOException {
+        SnapshotId id = writeSnapshot(GROUP, 1, 9);
+        Payload first = snapshots().read(GROUP, id, 0, 1000);
+        Payload copy = Payload.wrap(first.toByteArray());
+        Payload unused = snapshots().read(GROUP, id, 1000, 1000);
+        assertEquals(
+                copy, first, "SnapshotStore.read must not reuse an array that it has returned");
     }
 
     @Test
@@ -190,7 +245,9 @@ abstract class SnapshotCases extends StorageCases {
         image.sendChunk(snapshots(), 0);
         syncAndRecover();
         String rule = "unfinished snapshots of an earlier process must be discarded";
-        assertThrows(IOException.class, () -> image.sendChunk(snapshots(), 1), rule);
+        if (snapshots().interrupted(GROUP) == null) {
+            assertThrows(IOException.class, () -> image.sendChunk(snapshots(), 1), rule);
+        }
         checkNoneListed(rule);
     }
 

@@ -9,12 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.SnapshotId;
+import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.ReplicaWrite;
 import dev.lockstep.raft.spi.SnapshotStore;
 import java.io.IOException;
@@ -23,8 +26,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -96,6 +102,21 @@ abstract class StorageCases {
 
     final SnapshotId writeSnapshot(GroupId group, long term, long index) throws IOException {
         return snapshots().write(group, Samples.meta(term, index), SnapshotImage.CONTENT);
+    }
+
+    /** Returns the verdict on a peer's boot. Skips the test if the store records no boots. */
+    final @Nullable Fault meet(HostIdentity peer) {
+        Assumptions.assumeFalse(
+                store().peerBoots().equals(PeerBoots.NONE),
+                "implement LogStore.peerBoots, or a restarted host accepts a peer's old copy");
+        CompletableFuture<@Nullable Fault> verdict = new CompletableFuture<>();
+        store().peerBoots().meet(peer, verdict::complete);
+        assertDoesNotThrow(
+                () -> {
+                    verdict.get(30, TimeUnit.SECONDS);
+                },
+                "PeerBoots.meet must call its callback");
+        return verdict.join();
     }
 
     /** Checks that the log ends with the expected entries. */

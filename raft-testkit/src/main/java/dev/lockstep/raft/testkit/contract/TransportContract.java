@@ -7,12 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.lockstep.raft.message.CheckCommands;
 import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.RequestAttributes;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.Lane;
@@ -24,7 +27,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -42,8 +47,8 @@ import org.junit.jupiter.api.Timeout;
  *
  * <p>The tests run the nodes {@code n1} to {@code n3} in this process, with loopback addresses.
  * They tolerate occasional message loss. Every test checks that messages arrive unchanged, at most
- * once, in order within a lane, and on the transport's loop. Corruption in transit and latency
- * under load are not tested.
+ * once, in order within a lane, and on the transport's loop, and that they do not change later.
+ * Corruption in transit and latency under load are not tested.
  */
 @Timeout(300)
 public abstract class TransportContract {
@@ -53,6 +58,7 @@ public abstract class TransportContract {
     private static final String DELIVERS = "flushed messages must reach a running peer";
     private static final int OVERHEAD_BYTES = 4096;
     private static final int LARGEST_TESTED_BYTES = 32 << 20;
+    private static final int STALLING_MESSAGES = 1536;
 
     private @Nullable Endpoints hosts;
 
@@ -138,6 +144,21 @@ public abstract class TransportContract {
         for (Message message : SampleMessages.optional()) {
             hosts().deliver(sender, N2, message, "the transport must carry " + message);
         }
+    }
+
+    /** Attributes tell a host to wait for another release's verdict on its commands. */
+    @Test
+    void transportThatCarriesAttributesCarriesTrialDecoding() throws Exception {
+        Endpoint sender = connectedSender();
+        Envelope request = sender.send(N2, new RequestAttributes(1, 0));
+        hosts().drain(sender, N2, DELIVERS);
+        Assumptions.assumeTrue(
+                request != null && hosts().checker.isDelivered(request), "attributes are dropped");
+        hosts().deliver(
+                        sender,
+                        N2,
+                        new CheckCommands(1, List.of(Samples.payload(9))),
+                        "a transport that carries attributes must carry CheckCommands");
     }
 
     @Test
@@ -284,6 +305,50 @@ public abstract class TransportContract {
             assertNotNull(sender.send(N2, SampleMessages.in(Lane.CONTROL, 0)), rule);
         }
         hosts().drain(sender, N2, "a full lane must accept messages again after a flush");
+    }
+
+    /** Sends more than the sockets can buffer to a host that has stopped reading. */
+    @Test
+    void sendDoesNotWaitForAStalledPeer() throws Exception {
+        Endpoint receiver = hosts().start(N2);
+        Endpoint sender = hosts().start(N1);
+        hosts().drain(sender, N2, DELIVERS);
+        Message bulk = SampleMessages.in(Lane.LOG, fitting(sender, 64 << 10));
+        Set<Thread> callers = ConcurrentHashMap.newKeySet();
+        CompletableFuture<Boolean> resumed = new CompletableFuture<>();
+        // A transport within one process may deliver on the caller's thread.
+        receiver.onReceive =
+                () -> {
+                    if (!callers.contains(Thread.currentThread())) {
+                        resumed.join();
+                    }
+                };
+        AtomicBoolean isSent = new AtomicBoolean();
+        String rule = "Transport.send must not block while a peer does not read";
+        Concurrently.run(
+                rule,
+                () -> {
+                    callers.add(Thread.currentThread());
+                    for (int i = 0; i < STALLING_MESSAGES; i++) {
+                        sender.send(N2, bulk);
+                    }
+                    isSent.set(true);
+                },
+                () -> {
+                    callers.add(Thread.currentThread());
+                    while (!resumed.isDone()) {
+                        sender.transport.flush();
+                        Thread.sleep(1);
+                    }
+                },
+                () -> {
+                    try {
+                        hosts().await(rule, isSent::get);
+                    } finally {
+                        resumed.complete(true);
+                    }
+                });
+        hosts().drain(sender, N2, "a transport must resume when its peer does");
     }
 
     @Test
