@@ -1,5 +1,6 @@
 package com.example.inventory;
 
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
@@ -7,6 +8,8 @@ import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.Transport;
 import java.io.IOException;
+import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +42,26 @@ record CountingTransport(Transport delegate, LongAdder rejected) implements Tran
     @Override
     public long maxMessageBytes() {
         return delegate.maxMessageBytes();
+    }
+
+    @Override
+    public boolean connect(NodeId node) {
+        return delegate.connect(node);
+    }
+
+    @Override
+    public List<X509Certificate> certificateChain() {
+        return delegate.certificateChain();
+    }
+
+    @Override
+    public List<X509Certificate> trustedAuthorities() {
+        return delegate.trustedAuthorities();
+    }
+
+    @Override
+    public List<HostFinding> findings() {
+        return delegate.findings();
     }
 
     @Override
