@@ -45,8 +45,8 @@ record CountingTransport(Transport delegate, LongAdder rejected) implements Tran
     }
 
     @Override
-    public boolean connect(NodeId node) {
-        return delegate.connect(node);
+    public boolean connectUnlisted(NodeId node) {
+        return delegate.connectUnlisted(node);
     }
 
     @Override

@@ -56,11 +56,11 @@ final class SocketTransport implements Transport {
         server.setReuseAddress(true);
         server.bind(new InetSocketAddress(own.host(), own.port()));
         spawn(() -> repeat(1, () -> accept(server)));
-        known.nodes().forEach(this::connect);
+        known.nodes().forEach(this::connectUnlisted);
     }
 
     @Override
-    public boolean connect(NodeId node) {
+    public boolean connectUnlisted(NodeId node) {
         Peer peer = new Peer();
         if (!node.equals(handshake.self().node()) && peers.putIfAbsent(node, peer) == null) {
             spawn(() -> repeat(REDIAL_MILLIS, () -> dial(node, peer)));
@@ -120,7 +120,7 @@ final class SocketTransport implements Transport {
     private void receive(Socket socket) throws IOException, InterruptedException {
         FramedSocket connection = new FramedSocket(socket);
         PeerAddress address = handshake.run(connection, null);
-        connect(address.node());
+        connectUnlisted(address.node());
         Peer peer = Objects.requireNonNull(peers.get(address.node()));
         peer.advertised = address;
         Socket previous = peer.accepted;

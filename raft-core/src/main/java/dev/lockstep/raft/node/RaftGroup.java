@@ -359,7 +359,8 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      *
      * @return a future, without a timeout, that completes with the snapshot's last index once it is
      *     durable, or fails with {@link NotDone}. The snapshot includes at least everything applied
-     *     here before this call
+     *     here before this call. If nothing has been applied yet, it completes with 0, and the
+     *     snapshot follows the first entry
      */
     CompletableFuture<Long> snapshot();
 

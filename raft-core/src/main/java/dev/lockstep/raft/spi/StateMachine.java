@@ -227,8 +227,8 @@ public interface StateMachine {
 
     /**
      * Replaces the entire state with a {@link #snapshot} taken on this replica or another. Called
-     * when the replica is opened, and when it lags so far that the entries it needs have been
-     * discarded.
+     * when the replica is opened, when it joins a group that has one, and when it lags so far that
+     * the entries it needs have been discarded.
      *
      * <p>An exception halts the replica, because its state is then unknown.
      *

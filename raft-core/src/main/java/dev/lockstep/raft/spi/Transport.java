@@ -47,7 +47,7 @@ public interface Transport extends AutoCloseable {
      *     then reach this host only by connecting to it
      * @since 0.8
      */
-    default boolean connect(NodeId node) {
+    default boolean connectUnlisted(NodeId node) {
         return false;
     }
 

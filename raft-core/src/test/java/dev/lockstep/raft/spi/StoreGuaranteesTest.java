@@ -64,8 +64,8 @@ class StoreGuaranteesTest {
                 makeReplicas replica holds prefetch sync bytesPerSync isCopy crowding diskFull
                 lookForRoom isFull limitBytes usedBytes isFreeing volumes recordCapabilities
                 recordedCapabilities suspend interrupted keepDiverged openDiverged writesConcurrently
-                usableBytes bytesPerSecond throttle connect maxMessageBytes certificateChain
-                trustedAuthorities findings
+                usableBytes bytesPerSecond throttle connectUnlisted maxMessageBytes
+                certificateChain trustedAuthorities findings
                 """;
 
         assertThat(

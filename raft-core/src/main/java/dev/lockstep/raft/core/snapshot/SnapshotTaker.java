@@ -204,7 +204,8 @@ public final class SnapshotTaker {
             return;
         }
         if (index <= snapshots.newestIndex() && !withState) {
-            wanted = false;
+            // The initial state may hold imported data, which only a snapshot makes durable.
+            wanted &= index == 0 && !dropTail;
             if (dropTail) {
                 compactLog(snapshots.newestIndex());
             }

@@ -61,7 +61,8 @@ public final class AddressCheck {
                                         + Phrases.groups(names),
                                 "Add those nodes to this host's peers, or this node to theirs, and"
                                         + " restart that host. With a PeerResolver, register their"
-                                        + " addresses.")
+                                        + " addresses; a custom transport or wrapper must then implement"
+                                        + " Transport.connectUnlisted.")
                         .inGroup(names.get(0)));
     }
 }

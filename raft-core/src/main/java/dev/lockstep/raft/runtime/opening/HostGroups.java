@@ -294,7 +294,9 @@ public final class HostGroups {
             if (hasServed) {
                 view.participation().addedToServingHost();
                 if (founders.contains(store.identity().node())) {
-                    view.mayBeCreated();
+                    if (!store.holds(group.key())) { // a stored group counts while it loads
+                        view.mayBeCreated();
+                    }
                 } else {
                     long nanos = groupOptions.electionTimeout().toNanos();
                     view.participation()

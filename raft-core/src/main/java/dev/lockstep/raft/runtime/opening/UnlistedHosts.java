@@ -64,7 +64,7 @@ public final class UnlistedHosts implements RaftListener {
         for (ReplicaId member : now.membership().replicas()) {
             if (!peers.nodes().contains(member.node())) {
                 hasNews |= members.add(member.node());
-                transport.connect(member.node());
+                transport.connectUnlisted(member.node());
             }
         }
         if (hasNews) {
@@ -78,7 +78,7 @@ public final class UnlistedHosts implements RaftListener {
 
     /** Starts connecting to a node, and returns whether the transport can. */
     boolean connect(NodeId node) {
-        return transport.connect(node);
+        return transport.connectUnlisted(node);
     }
 
     /** Returns whether the resolver has an address for a node. May block. */
@@ -103,7 +103,7 @@ public final class UnlistedHosts implements RaftListener {
         do {
             requests = requestedLookups.get();
             Set<NodeId> unresolved = new TreeSet<>(members);
-            unresolved.removeIf(node -> resolves(node) && transport.connect(node));
+            unresolved.removeIf(node -> resolves(node) && transport.connectUnlisted(node));
             onUnresolved.accept(unresolved);
         } while (requestedLookups.addAndGet(-requests) > 0);
     }

@@ -54,8 +54,8 @@ final class SeverableTransport implements Transport {
     }
 
     @Override
-    public boolean connect(NodeId peer) {
-        return carrier.connect(peer);
+    public boolean connectUnlisted(NodeId peer) {
+        return carrier.connectUnlisted(peer);
     }
 
     @Override

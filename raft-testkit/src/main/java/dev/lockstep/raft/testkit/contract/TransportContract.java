@@ -239,8 +239,12 @@ public abstract class TransportContract {
     void unlistedNodeIsDialedOnRequest() throws Exception {
         hosts().start(N2, hosts().peers(N2));
         Endpoint sender = hosts().start(N1, new Peers(List.of(N1), hosts()::address));
-        Assumptions.assumeTrue(sender.transport.connect(N2), "connect is not implemented");
-        hosts().drain(sender, N2, "connect must dial the address that the PeerResolver returns");
+        Assumptions.assumeTrue(
+                sender.transport.connectUnlisted(N2), "connectUnlisted is not implemented");
+        hosts().drain(
+                        sender,
+                        N2,
+                        "connectUnlisted must dial the address that the PeerResolver returns");
     }
 
     @Test

@@ -69,7 +69,7 @@ public final class SimulatedTransport implements Transport {
     }
 
     @Override
-    public boolean connect(NodeId peer) {
+    public boolean connectUnlisted(NodeId peer) {
         return true; // the network connects all hosts
     }
 

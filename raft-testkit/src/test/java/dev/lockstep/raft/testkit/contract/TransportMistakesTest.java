@@ -239,7 +239,7 @@ class TransportMistakesTest {
                         "must connect back",
                         "send",
                         call -> !call.args()[0].equals(Samples.N3) && call.<Boolean>proceed()),
-                of("unlistedNodeIsDialedOnRequest", "connect must dial", "connect", call -> true),
+                of("unlistedNodeIsDialedOnRequest", "must dial", "connectUnlisted", call -> true),
                 of(
                         "failedLookupIsRetried",
                         "before each connection attempt",

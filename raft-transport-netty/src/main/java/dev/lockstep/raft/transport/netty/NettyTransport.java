@@ -220,7 +220,7 @@ public final class NettyTransport implements Transport {
 
     /** {@inheritDoc} Returns {@code false} if the options admit listed peers only. */
     @Override
-    public boolean connect(NodeId node) {
+    public boolean connectUnlisted(NodeId node) {
         return started().connect(node);
     }
 

@@ -138,6 +138,20 @@ class RunTimeGroupsTest {
         assertThat(survivors.get(0).health().notReady()).anyMatch(why -> why.contains("second"));
     }
 
+    @Test
+    void storedGroupCountsFromTheMomentThatItIsOpened() {
+        found(0);
+        cluster.nodes().forEach(node -> cluster.host(node).open("second", new Counter()));
+        cluster.host("n3").group("second").awaitReady().join();
+        cluster.stop("n3");
+        cluster.start("n3");
+        cluster.host("n3").open("first", new Counter()).awaitReady().join();
+
+        cluster.host("n3").open("second", new Counter());
+
+        assertThat(cluster.host("n3").health().notReady()).anyMatch(why -> why.contains("second"));
+    }
+
     private void assertReadyFor(List<RaftHost> hosts, int millis) {
         for (int passed = 0; passed < millis; passed += 5) {
             assertThat(hosts).flatMap(host -> host.health().notReady()).isEmpty();
@@ -185,6 +199,18 @@ class RunTimeGroupsTest {
         RaftGroup joined = join(new Counter());
 
         assertThat(joined.read(Payload.EMPTY).join()).isEqualTo(Payload.of(1_001));
+    }
+
+    @Test
+    void snapshotThatIsRequestedBeforeTheFirstEntryFollowsIt() {
+        for (String node : cluster.nodes()) {
+            Counter counter = new Counter();
+            counter.count = 1_000;
+            assertThat(cluster.host(node).open("first", counter).snapshot().join()).isZero();
+        }
+        cluster.pass(Duration.ofSeconds(5));
+
+        assertThat(join(new Counter()).read(Payload.EMPTY).join()).isEqualTo(Payload.of(1_000));
     }
 
     @Test
