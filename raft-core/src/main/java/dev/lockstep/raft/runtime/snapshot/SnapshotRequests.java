@@ -62,6 +62,9 @@ final class SnapshotRequests {
         } else {
             serveWaiters();
         }
+        if (index == 0 && newest == 0) { // the call has completed, and the core keeps the request
+            replica.step(new Event.Snapshots(new SnapshotEvent.Wanted()));
+        }
     }
 
     void add(BackupRequest<?> request) {

@@ -25,6 +25,7 @@ record Mistake<T>(String test, String rule, String methods, Body<T> body) {
     }
 
     /** An intercepted call, with the correct plug-in. */
+    @SuppressWarnings("ArrayRecordComponent") // the proxy's own arguments
     record Call<T>(T real, String method, Object[] args, Callable<Object> original) {
         @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
         <A> A arg(int index) {
