@@ -28,6 +28,8 @@ import org.slf4j.Logger;
  * Shuts down a host: first its groups, then its resources one at a time. The steps run on their own
  * loop, so that a caller can time out and learn which is stuck. A stuck step finishes later or ends
  * with the process.
+ *
+ * <p>No test asserts the limit on the groups that close, and so transfer leadership, at once.
  */
 final class HostShutdown {
     private static final Logger LOG = Loggers.of(HostShutdown.class);

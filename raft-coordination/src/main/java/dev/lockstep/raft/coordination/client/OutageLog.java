@@ -15,6 +15,8 @@ import org.slf4j.LoggerFactory;
  * <p>A call that gives up is logged before it returns, because its process may exit. If an election
  * can explain the silence, that is only a notice. The warning then follows if the silence lasts, or
  * if the client closes first.
+ *
+ * <p>{@code OutageLogSimulationTest} tests this mechanism.
  */
 public final class OutageLog {
     private static final Logger LOG = LoggerFactory.getLogger(OutageLog.class);

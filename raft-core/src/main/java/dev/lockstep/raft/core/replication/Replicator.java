@@ -36,6 +36,8 @@ import java.util.List;
  *
  * <p>Nothing is deferred for a witness, during a read, transfer or membership change, while the
  * group runs on a witness, or once its state machine has published an event.
+ *
+ * <p>{@code TrailingFollowerTest} asserts the effect of deferring.
  */
 public final class Replicator {
     private final Environment env;

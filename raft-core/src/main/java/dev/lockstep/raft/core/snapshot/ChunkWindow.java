@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * still missing when it arrives are requested again.
  *
  * <p>A probe is sent after a gap or an election timeout of silence.
+ *
+ * <p>{@code SnapshotPipelineTest} tests this mechanism.
  */
 final class ChunkWindow {
 

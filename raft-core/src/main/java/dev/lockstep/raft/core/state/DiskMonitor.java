@@ -6,6 +6,8 @@ package dev.lockstep.raft.core.state;
  *
  * <p>A write is slow if it takes a fifth of the election timeout and at least two heartbeat
  * intervals, because the core may learn of a sync one interval late.
+ *
+ * <p>{@code SlowDiskTest} tests this mechanism.
  */
 public final class DiskMonitor {
     /** Writes must have been slow for this many election timeouts, and this many samples. */

@@ -8,6 +8,8 @@ package dev.lockstep.raft.core.state;
  * is as fast after many failed elections as after none.
  *
  * <p>The timer stays longer until a leader is known or prompt refusals decide an election.
+ *
+ * <p>{@code SlowDiskTest} tests this mechanism.
  */
 public final class ElectionBackoff {
     private static final int MAX_TIMEOUTS = 60;

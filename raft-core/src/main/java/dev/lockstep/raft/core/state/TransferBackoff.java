@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * absence. Balancing skips a node with a setback until it has been present for twice its wait, at
  * most the longest. A stalled or drained leader does not wait, chooses such a node last, and
  * retries after the first wait. Requested transfers ignore the rule.
+ *
+ * <p>{@code BrokenLinkTest} and {@code SlowDiskTest} test this mechanism.
  */
 public final class TransferBackoff {
     private static final int FIRST_TIMEOUTS = 2;

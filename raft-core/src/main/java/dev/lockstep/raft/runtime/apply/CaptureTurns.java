@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * its own group. Each turn that has lapsed in the same way adds that time again: after two, a third
  * lapses after 30 s without output. A {@linkplain Turn#watch watched} turn is also reported once it
  * has stalled, whether or not it has lapsed.
+ *
+ * <p>{@code SnapshotTurnsTest} and {@code CaptureTurnsTest} assert the limit on turns. The latter and {@code StalledSnapshotTest} assert how long a snapshot can hang without a warning.
  */
 public final class CaptureTurns {
     /**

@@ -8,6 +8,8 @@ import java.time.Duration;
  *
  * <p>The shares are derived from a limit of 5% of a host's time: leaders request 2% for all groups,
  * and a replica spends at most 4%.
+ *
+ * <p>{@code StateHasherSimulationTest} tests this mechanism.
  */
 public final class HashBudget {
     /** The debt that delays nothing, so that a slow first run or a GC pause is not amplified. */

@@ -19,6 +19,8 @@ import java.util.function.Consumer;
  * <p>A query must fit its deadline with a quarter of its expected wait to spare.
  *
  * <p>Confined to the apply queue.
+ *
+ * <p>{@code SlowStateMachineTest} tests this mechanism.
  */
 final class QueryBacklog {
     private static final long SLICE_NANOS = 100_000_000;

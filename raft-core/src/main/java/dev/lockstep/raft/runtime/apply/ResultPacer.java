@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * budget of 16 MiB. All results are delivered, with a peak of 6.3 MiB. Without the pause, a
  * callback executor that takes 2 ms per result gets 26 of them (peak 6.6 MiB), and a follower on a
  * 1 Gbit/s link gets 28 (peak 6.5 MiB).
+ *
+ * <p>{@code ResultMemoryTest} also asserts the effect.
  */
 public final class ResultPacer {
     private static final long POLL_NANOS = 2_000_000;

@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the troubles of a durable state machine's store that do not halt its replica: a full disk,
  * and corruption that only reads have met. Thread-safe unless noted.
+ *
+ * <p>It also limits the attempts on a full store. {@code StoreTroubleTest} asserts the effect.
  */
 public final class StoreCondition {
     /** The least time between two attempts on a full disk. */

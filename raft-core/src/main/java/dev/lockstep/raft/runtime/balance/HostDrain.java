@@ -25,6 +25,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Starts and ends a host's drain. Each replica hands over by itself once it is notified; this class
  * paces the notifications and observes the result. Thread-safe.
+ *
+ * <p>No test asserts the limit on concurrent transfers.
  */
 public final class HostDrain {
     /** Notifying a group wakes it and may start an election, so thousands must not coincide. */

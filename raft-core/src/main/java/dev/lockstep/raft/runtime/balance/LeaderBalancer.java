@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Leader changes during a round can leave a small imbalance, which the next round corrects. A
  * target must be a healthy, up-to-date full voter of equal priority that reaches as many members as
  * the leader. Leadership would move back from any other.
+ *
+ * <p>No test asserts the limit on concurrent transfers.
  */
 public final class LeaderBalancer {
     /** Limits concurrent transfers, so that they do not delay other work. */

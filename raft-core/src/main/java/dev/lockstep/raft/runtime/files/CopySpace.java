@@ -6,6 +6,8 @@ import dev.lockstep.raft.model.RaftOptions;
 /**
  * Keeps a copy of a durable state from taking the free space that its store needs. Unlike the log,
  * a store halts its replica when the disk is full. Thread-safe.
+ *
+ * <p>{@code DurableCopyTest} and {@code CheckpointReceiverTest} test this mechanism.
  */
 public final class CopySpace {
     /** Covers the log between routine snapshots, its next two segments and the store's own log. */

@@ -32,6 +32,8 @@ import org.slf4j.Logger;
  * noted.
  *
  * <p>Followers are woken in random order over half an election timeout.
+ *
+ * <p>{@code ManyGroupsTest} asserts the time to suspect a host.
  */
 public final class HostFailureDetector {
     private static final Logger LOG = Loggers.of(HostFailureDetector.class);

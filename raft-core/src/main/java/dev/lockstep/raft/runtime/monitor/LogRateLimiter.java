@@ -7,6 +7,8 @@ import org.slf4j.Logger;
 /**
  * Limits the rate of log messages about groups. Thousands of groups can change leader or halt at
  * once, and logging must not delay the loop that runs their elections. Thread-safe.
+ *
+ * <p>{@code StatusPublisherTest} tests this mechanism.
  */
 public final class LogRateLimiter {
     public static final int MAX_PER_SECOND = 100;

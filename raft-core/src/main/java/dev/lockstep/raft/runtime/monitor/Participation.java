@@ -8,6 +8,8 @@ import dev.lockstep.raft.runtime.peer.PeerRequest.NodeRole;
  * Records whether a group relies on the local replica. An empty replica cannot tell from its own
  * log whether it is new or replaces a lost one, so it asks the leader. This affects health reports,
  * never the protocol. Thread-safe.
+ *
+ * <p>Until the leader responds, a replica that was added to a serving host is presumed new, for a time that {@code HostGroups} sets. A host that receives a moved replica therefore stays ready while it asks. {@code MovingReplicaReadinessTest} asserts the effect.
  */
 public final class Participation {
     /**

@@ -35,6 +35,8 @@ import org.slf4j.Logger;
  *
  * <p>The factor applies to election timers, check quorum and bootstrap retries, but never to
  * leases.
+ *
+ * <p>{@code ElectionStormTest} asserts that queued responses cause no elections.
  */
 public final class PeerDelays {
     private static final Logger LOG = Loggers.of(PeerDelays.class);

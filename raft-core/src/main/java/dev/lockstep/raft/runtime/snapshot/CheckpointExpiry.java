@@ -16,6 +16,8 @@ import org.slf4j.Logger;
 /**
  * Deletes unused checkpoints and abandoned downloads, which keep the space of files that the store
  * has replaced. Its timer runs only while there may be any. Called on the core loop.
+ *
+ * <p>{@code FileTransferTest} tests this mechanism.
  */
 final class CheckpointExpiry {
     private static final Logger LOG = Loggers.of(CheckpointExpiry.class);

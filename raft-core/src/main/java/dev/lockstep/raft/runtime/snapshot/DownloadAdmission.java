@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * keeps its file.
  *
  * <p>A reservation ranges from one chunk plus the file buffers up to the whole {@code ChunkWindow}.
+ *
+ * <p>{@code ConcurrentDownloadsTest} tests this mechanism.
  */
 public final class DownloadAdmission {
     private static final int IDLE_ELECTION_TIMEOUTS = 4;

@@ -13,6 +13,8 @@ import java.util.ArrayDeque;
  * until the link is full, follows the bandwidth from then on, and closes when the link is idle.
  *
  * <p>Not thread-safe.
+ *
+ * <p>{@code SendWindowTest} and {@code SlowLinkTest} test this mechanism.
  */
 public final class SendWindow {
     private static final int MIN_BYTES = 16 * 1024;
