@@ -36,6 +36,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Checks, among other things, that a JSON state machine replicates its state.
+ */
 class JsonStateMachineTest {
     record Join(String room, String user) {}
 

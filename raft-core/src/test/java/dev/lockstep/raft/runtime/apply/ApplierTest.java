@@ -54,6 +54,9 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Checks, among other things, that an exception of the state machine halts the replica at that entry.
+ */
 class ApplierTest {
     private static final GroupId GROUP = GroupId.of("g");
     private static final Callbacks HERE = new Callbacks(Runnable::run, null);

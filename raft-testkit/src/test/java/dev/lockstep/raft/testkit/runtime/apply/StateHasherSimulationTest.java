@@ -28,6 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/**
+ * Checks, among other things, that a quiet group compares its states, and that a deploy raises no false alarm.
+ */
 @Tag("simulation")
 class StateHasherSimulationTest {
     private static final Payload ONE = Payload.of(1);

@@ -15,6 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Checks, among other things, that an abandoned write is not sent.
+ */
 class AbandonedProposalTest {
     private static final Codec<Long> NUMBERS = Codec.of(Payload::of, Payload::asLong);
 
