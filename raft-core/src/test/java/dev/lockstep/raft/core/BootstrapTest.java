@@ -29,7 +29,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A group is bootstrapped exactly once. */
+/**
+ * A group is bootstrapped exactly once.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>A node that reuses its ID on an empty disk counts as the former member (scenario {@code node-on-an-empty-disk}).
+ * </ul>
+ */
 class BootstrapTest {
     private static final RaftOptions OPTIONS = RaftOptions.defaults();
     private static final long ROUND_NANOS = OPTIONS.heartbeatInterval().toNanos();

@@ -18,6 +18,12 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Dispatch of committed entries to the state machine, in a replica that loads its log from disk.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>Entries are skipped when a restart leaves the commit index far ahead of the applied index (scenario {@code restart-far-behind}).
+ * </ul>
  */
 class CommitQueueTest {
     private static final int ENTRY_BYTES = entry(1, 1).weightBytes();

@@ -28,7 +28,15 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** A sole initial voter loses its directory after other nodes have joined its group. */
+/**
+ * A sole initial voter loses its directory after other nodes have joined its group.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>Wiped initial voters bootstrap the group again (also {@code LostFounderTest} and {@code CoreClusterTest}).
+ * </ul>
+ */
 class DuplicateBootstrapTest {
     /** The previous incarnation on this node, which bootstrapped the original group. */
     private static final ReplicaId FORMER = new ReplicaId(id(1).node(), new UUID(7, 7));

@@ -27,7 +27,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** A core whose state machine keeps its state durably itself. */
+/**
+ * A core whose state machine keeps its state durably itself.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>The log is compacted before the state machine has synced (also {@code FailedStoreTest} and {@code FileMachineTest}).
+ * </ul>
+ */
 class DurableStateTest {
     private static final Membership THREE = Membership.ofVoters(members(3));
     private static final RaftOptions CUT = OPTIONS.with().keptLogBytes(0).build();

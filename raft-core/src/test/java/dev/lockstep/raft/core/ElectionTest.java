@@ -26,7 +26,21 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Votes and terms. */
+/**
+ * Votes and terms.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>A vote is granted although its write failed.
+ *   <li>A crash separates the writes of the term and the vote (scenario {@code vote-lost-in-a-crash}).
+ *   <li>A candidate's retry is denied, or a heartbeat clears the vote.
+ *   <li>A stale rejection counts in a later election.
+ *   <li>A pre-vote counts as a vote (scenario {@code pre-vote-is-no-vote}).
+ *   <li>Pre-votes deadlock with a node in a lower term (scenario {@code lower-term-still-elects}).
+ *   <li>An isolated candidate causes a livelock (scenario {@code isolated-candidate}).
+ * </ul>
+ */
 class ElectionTest {
     private static Fault diskFailed() {
         return new Fault(Fault.Code.STORAGE_FAILED, "Input/output error");

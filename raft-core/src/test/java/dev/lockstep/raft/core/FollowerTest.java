@@ -18,7 +18,15 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The entries that a follower may treat as committed. */
+/**
+ * The entries that a follower may treat as committed.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>A compacted previous entry is treated as a conflict.
+ * </ul>
+ */
 class FollowerTest {
     private static CoreProbe follower(long term, List<Entry> log) {
         return CoreProbe.recover(OPTIONS, diskOf(term, log));

@@ -25,7 +25,15 @@ import dev.lockstep.raft.model.Role;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Lease reads and the promises that they depend on (§6.4.1). */
+/**
+ * Lease reads and the promises that they depend on (§6.4.1).
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>A lease outlives a transfer or a pause (also {@code PausedLeaderIT}).
+ * </ul>
+ */
 class LeaseTest {
     private static final long MILLI = 1_000_000;
     private static final RaftOptions OPTIONS =

@@ -10,7 +10,15 @@ import dev.lockstep.raft.message.Heartbeat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A finished write confirms entries only in its term, and only those that are still in the log. */
+/**
+ * A finished write confirms entries only in its term, and only those that are still in the log.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>A persist token of an earlier leadership confirms other entries (an ABA problem) (scenario {@code persistence-tokens}).
+ * </ul>
+ */
 class PersistTokenTest {
     @Test
     void tokenOfAnEarlierTermConfirmsNothing() {

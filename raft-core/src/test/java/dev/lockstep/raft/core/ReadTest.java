@@ -23,7 +23,17 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Linearizable reads by read index. */
+/**
+ * Linearizable reads by read index.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>A read before the term's first commit is dropped (scenario {@code reads}).
+ *   <li>A delayed acknowledgement confirms a read (also {@code ReadsTest}).
+ *   <li>A read index or round is reused across terms (scenario {@code reads-answer-to-an-older-term}).
+ * </ul>
+ */
 class ReadTest {
     private static List<Effect.ReadReady> ready(CoreProbe probe) {
         return probe.effects(Effect.ReadReady.class);

@@ -36,7 +36,22 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Snapshots in the protocol, including cases for known bugs of other implementations. */
+/**
+ * Snapshots in the protocol, including cases for known bugs of other implementations.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>Two snapshots overlap (scenario {@code snapshots}).
+ *   <li>After an install, the follower stalls or its commit index is too low (scenario {@code snapshot-installed}).
+ *   <li>A transfer does not recover from a restart of its receiver (scenario {@code snapshot-transfer-broken}).
+ *   <li>An idle leader with a compacted log never catches up a wiped follower (scenario {@code snapshot-offered-less-often}).
+ *   <li>A conflicting log is kept after an install (scenario {@code snapshot-over-a-conflict}).
+ *   <li>An older snapshot overwrites newer state (scenario {@code snapshot-is-older}).
+ *   <li>An install that outlasts the timeout never counts (scenario {@code snapshot-install-takes-long}).
+ *   <li>A snapshot is published, or the log is compacted, before the sync (also {@code SnapshotCrashTest}).
+ * </ul>
+ */
 class SnapshotTest {
     /** Options that keep no entries before a snapshot. */
     private static final RaftOptions CUT = OPTIONS.with().keptLogBytes(0).build();

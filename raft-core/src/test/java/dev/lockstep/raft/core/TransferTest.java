@@ -21,7 +21,15 @@ import dev.lockstep.raft.model.Role;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Leadership transfer. */
+/**
+ * Leadership transfer.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>A transfer under load never completes (scenario {@code transfer-under-load}).
+ * </ul>
+ */
 class TransferTest {
     @Test
     void timeoutNowIsSentOnceWhenTheTargetHasCaughtUp() {

@@ -29,7 +29,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Membership changes that are requested before they can be made. */
+/**
+ * Membership changes that are requested before they can be made.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>A change is repeated or misreported after a lost response.
+ * </ul>
+ */
 @Timeout(60)
 class EarlyChangeTest {
     private static final RaftOptions LONG_TIMEOUTS =

@@ -38,7 +38,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Snapshots on real threads: taken, restored and sent by the whole runtime. */
+/**
+ * Snapshots on real threads: taken, restored and sent by the whole runtime.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>A snapshot skips a pending proposal.
+ *   <li>A hung snapshot blocks other groups.
+ *   <li>A snapshot is deleted while it is still needed (also {@code SnapshotTransferTest} and {@code CorruptionTest}).
+ * </ul>
+ */
 @Timeout(120)
 class SnapshotHostTest {
     private static final RaftOptions OPTIONS =

@@ -33,6 +33,12 @@ import org.junit.jupiter.api.Test;
  * A snapshot's file is damaged after it was published: an older one takes its place where there is
  * one from which the log leads on, or the log where that is whole; else the replica lacks its
  * state, and is the member that it was. Wrong state is never handed out.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>A corrupt snapshot is never replaced (also {@code SnapshotHostTest}).
+ * </ul>
  */
 @Tag("simulation")
 class CorruptSnapshotTest {

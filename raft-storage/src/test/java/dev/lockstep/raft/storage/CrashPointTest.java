@@ -21,6 +21,13 @@ import org.junit.jupiter.api.Test;
  * reopening makes.
  *
  * <p>The workload has batches, truncations, restarts, peer boots and segment rollovers.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>An fsync comes too late, or a directory is not synced after a rename.
+ *   <li>A crash during recovery loses data (also {@code SnapshotCrashTest} and {@code OpeningTest}).
+ * </ul>
  */
 @Tag("simulation")
 class CrashPointTest {

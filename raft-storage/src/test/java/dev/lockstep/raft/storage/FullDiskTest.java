@@ -21,7 +21,15 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** The log on a disk that takes no more for a while. */
+/**
+ * The log on a disk that takes no more for a while.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>A full disk halts a replica or loses a write (also {@code FullDiskCrashTest} and {@code SmallFileSystemTest}).
+ * </ul>
+ */
 class FullDiskTest {
     private static final GroupId GROUP = Samples.GROUP;
 

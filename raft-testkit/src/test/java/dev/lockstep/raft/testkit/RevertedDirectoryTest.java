@@ -42,6 +42,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Replaces a data directory with an older copy when only a peer's disk records the later boot. Uses
  * real files and sockets.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>A node restarts unnoticed on an older copy of its directory (also {@code PeersTest}).
+ * </ul>
  */
 @Timeout(180)
 @Tag("slow")

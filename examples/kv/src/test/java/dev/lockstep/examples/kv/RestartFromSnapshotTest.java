@@ -24,7 +24,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node restarts from its snapshot with all earlier writes, although its log is compacted. */
+/**
+ * A node restarts from its snapshot with all earlier writes, although its log is compacted.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>A restart from a snapshot loses application state.
+ * </ul>
+ */
 @Timeout(120)
 class RestartFromSnapshotTest {
     private static final ClusterId CLUSTER = new ClusterId("demo");

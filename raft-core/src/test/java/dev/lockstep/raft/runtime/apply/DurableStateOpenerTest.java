@@ -29,7 +29,15 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The checks of a durable state machine's state when its replica is opened. */
+/**
+ * The checks of a durable state machine's state when its replica is opened.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>Replay skips too many entries, or forgets duplicates (also {@code DurableMachineTest}).
+ * </ul>
+ */
 class DurableStateOpenerTest {
     private static final GroupId GROUP = GroupId.of("g");
     private static final ReplicaId SELF = new ReplicaId(NodeId.of("n1"), new UUID(1, 2));

@@ -15,6 +15,13 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>A read after a restart sees index 0 (scenario {@code reads-after-restart}).
+ * </ul>
+ */
 class ReadsTest {
     private static final long FIRST_ID = 700;
 

@@ -28,7 +28,15 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A group's replica is taken from the log, and nobody who counts on it is deceived. */
+/**
+ * A group's replica is taken from the log, and nobody who counts on it is deceived.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>A removed group reappears (also {@code RemovedGroupTest}).
+ * </ul>
+ */
 class RemovalTest {
     private static final long SEED = 20260303;
     private static final int SURVIVALS = 6;

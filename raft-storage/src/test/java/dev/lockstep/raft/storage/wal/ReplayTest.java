@@ -38,7 +38,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Records with right checksums that no correct writer can have written. */
+/**
+ * Records with right checksums that no correct writer can have written.
+ *
+ * <p>Known Raft bugs that these tests guard against:
+ *
+ * <ul>
+ *   <li>A replica votes after losing its hard state.
+ * </ul>
+ */
 class ReplayTest {
     private static final long KEY = GROUP.key();
     private static final ReplicaLog STRANGER = Samples.replicaLog(GROUP, 99);
