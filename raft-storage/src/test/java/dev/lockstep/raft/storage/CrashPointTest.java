@@ -22,6 +22,8 @@ import org.junit.jupiter.api.Test;
  *
  * <p>The workload has batches, truncations, restarts, peer boots and segment rollovers.
  *
+ * <p>The production log runs on {@link CrashDisk}, which cuts the power at each create, write, sync, rename, delete and directory sync. None, all or a random part of the unsynced sectors and directory changes survive. The test then reopens the log, compares it with what was acknowledged, and continues to use it.
+ *
  * <p>Known Raft bugs that these tests guard against:
  *
  * <ul>
