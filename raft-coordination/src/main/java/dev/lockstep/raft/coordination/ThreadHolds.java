@@ -25,7 +25,8 @@ import org.slf4j.LoggerFactory;
  * The locks that a client's threads hold. Finds those whose thread has ended, and drops those that
  * were left to expire. Thread-safe.
  *
- * <p>The expired locks that a live thread has not unlocked are limited. {@code ForgottenLockSimulationTest} asserts the effect.
+ * <p>The expired locks that a live thread has not unlocked are limited. {@code
+ * ForgottenLockSimulationTest} asserts the effect.
  */
 final class ThreadHolds {
     private static final Logger LOG = LoggerFactory.getLogger(ThreadHolds.class);

@@ -13,9 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks, among other things, that session commands apply once after a restore from a backup.
- */
+/** Checks, among other things, that session commands apply once after a restore from a backup. */
 class RenumberingTest {
     private static final long TIMEOUT = 1_000_000;
 

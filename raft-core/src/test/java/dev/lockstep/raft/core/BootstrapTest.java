@@ -35,7 +35,8 @@ import org.junit.jupiter.api.Test;
  * <p>Known Raft bugs that these tests guard against:
  *
  * <ul>
- *   <li>A node that reuses its ID on an empty disk counts as the former member (scenario {@code node-on-an-empty-disk}).
+ *   <li>A node that reuses its ID on an empty disk counts as the former member (scenario {@code
+ *       node-on-an-empty-disk}).
  * </ul>
  */
 class BootstrapTest {

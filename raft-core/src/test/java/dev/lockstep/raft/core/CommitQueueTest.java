@@ -22,7 +22,8 @@ import org.junit.jupiter.api.Test;
  * <p>Known Raft bugs that these tests guard against:
  *
  * <ul>
- *   <li>Entries are skipped when a restart leaves the commit index far ahead of the applied index (scenario {@code restart-far-behind}).
+ *   <li>Entries are skipped when a restart leaves the commit index far ahead of the applied index
+ *       (scenario {@code restart-far-behind}).
  * </ul>
  */
 class CommitQueueTest {

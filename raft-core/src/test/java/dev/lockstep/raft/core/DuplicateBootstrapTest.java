@@ -34,7 +34,8 @@ import org.junit.jupiter.api.Test;
  * <p>Known Raft bugs that these tests guard against:
  *
  * <ul>
- *   <li>Wiped initial voters bootstrap the group again (also {@code LostFounderTest} and {@code CoreClusterTest}).
+ *   <li>Wiped initial voters bootstrap the group again (also {@code LostFounderTest} and {@code
+ *       CoreClusterTest}).
  * </ul>
  */
 class DuplicateBootstrapTest {

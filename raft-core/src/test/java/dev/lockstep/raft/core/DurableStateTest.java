@@ -33,7 +33,8 @@ import org.junit.jupiter.api.Test;
  * <p>Known Raft bugs that these tests guard against:
  *
  * <ul>
- *   <li>The log is compacted before the state machine has synced (also {@code FailedStoreTest} and {@code FileMachineTest}).
+ *   <li>The log is compacted before the state machine has synced (also {@code FailedStoreTest} and
+ *       {@code FileMachineTest}).
  * </ul>
  */
 class DurableStateTest {

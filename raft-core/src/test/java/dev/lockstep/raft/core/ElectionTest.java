@@ -33,7 +33,8 @@ import org.junit.jupiter.api.Test;
  *
  * <ul>
  *   <li>A vote is granted although its write failed.
- *   <li>A crash separates the writes of the term and the vote (scenario {@code vote-lost-in-a-crash}).
+ *   <li>A crash separates the writes of the term and the vote (scenario {@code
+ *       vote-lost-in-a-crash}).
  *   <li>A candidate's retry is denied, or a heartbeat clears the vote.
  *   <li>A stale rejection counts in a later election.
  *   <li>A pre-vote counts as a vote (scenario {@code pre-vote-is-no-vote}).

@@ -31,7 +31,8 @@ import org.junit.jupiter.api.Test;
  * <ul>
  *   <li>A read before the term's first commit is dropped (scenario {@code reads}).
  *   <li>A delayed acknowledgement confirms a read (also {@code ReadsTest}).
- *   <li>A read index or round is reused across terms (scenario {@code reads-answer-to-an-older-term}).
+ *   <li>A read index or round is reused across terms (scenario {@code
+ *       reads-answer-to-an-older-term}).
  * </ul>
  */
 class ReadTest {

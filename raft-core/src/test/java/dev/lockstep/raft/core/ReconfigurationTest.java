@@ -43,13 +43,18 @@ import org.junit.jupiter.api.Test;
  *
  * <ul>
  *   <li>A removed node deposes the leader (scenario {@code removed-node-comes-back}).
- *   <li>Single-server changes by two leaders reach disjoint majorities (scenario {@code change-of-two-leaders}).
- *   <li>Removed servers still count while two removals are committed and neither is applied (scenario {@code two-removals}).
- *   <li>A joint configuration is never left after its leader steps down (scenario {@code joint-left-by-successor}).
+ *   <li>Single-server changes by two leaders reach disjoint majorities (scenario {@code
+ *       change-of-two-leaders}).
+ *   <li>Removed servers still count while two removals are committed and neither is applied
+ *       (scenario {@code two-removals}).
+ *   <li>A joint configuration is never left after its leader steps down (scenario {@code
+ *       joint-left-by-successor}).
  *   <li>A joint configuration is left before it commits (scenario {@code joint-committed-first}).
  *   <li>A leader mishandles its own demotion (scenario {@code leader-demotes-itself}).
- *   <li>A learner that is unaware of its promotion denies its vote (scenario {@code promoted-learner-votes}).
- *   <li>A removed leader abandons its entries in flight (scenario {@code leader-removed-with-a-tail}).
+ *   <li>A learner that is unaware of its promotion denies its vote (scenario {@code
+ *       promoted-learner-votes}).
+ *   <li>A removed leader abandons its entries in flight (scenario {@code
+ *       leader-removed-with-a-tail}).
  *   <li>Leadership is transferred to a learner (scenario {@code timeout-now-to-a-learner}).
  *   <li>A disjoint membership overwrites the log (scenario {@code disjoint-members}).
  * </ul>

@@ -39,8 +39,10 @@ import org.junit.jupiter.api.Test;
  * <p>Known Raft bugs that these tests guard against:
  *
  * <ul>
- *   <li>An entry of an older term is committed by counting replicas (scenarios {@code commit-own-term-only} and {@code figure-8-overwritten}).
- *   <li>A follower commits or acknowledges entries after the verified prefix (also {@code FollowerTest}).
+ *   <li>An entry of an older term is committed by counting replicas (scenarios {@code
+ *       commit-own-term-only} and {@code figure-8-overwritten}).
+ *   <li>A follower commits or acknowledges entries after the verified prefix (also {@code
+ *       FollowerTest}).
  *   <li>A delayed or duplicate append changes the log.
  *   <li>A late acknowledgement counts after the follower has lost its data.
  *   <li>A full window stays closed after its acknowledgements are lost (scenario {@code window}).

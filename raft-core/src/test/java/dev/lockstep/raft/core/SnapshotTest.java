@@ -43,13 +43,18 @@ import org.junit.jupiter.api.Test;
  *
  * <ul>
  *   <li>Two snapshots overlap (scenario {@code snapshots}).
- *   <li>After an install, the follower stalls or its commit index is too low (scenario {@code snapshot-installed}).
- *   <li>A transfer does not recover from a restart of its receiver (scenario {@code snapshot-transfer-broken}).
- *   <li>An idle leader with a compacted log never catches up a wiped follower (scenario {@code snapshot-offered-less-often}).
+ *   <li>After an install, the follower stalls or its commit index is too low (scenario {@code
+ *       snapshot-installed}).
+ *   <li>A transfer does not recover from a restart of its receiver (scenario {@code
+ *       snapshot-transfer-broken}).
+ *   <li>An idle leader with a compacted log never catches up a wiped follower (scenario {@code
+ *       snapshot-offered-less-often}).
  *   <li>A conflicting log is kept after an install (scenario {@code snapshot-over-a-conflict}).
  *   <li>An older snapshot overwrites newer state (scenario {@code snapshot-is-older}).
- *   <li>An install that outlasts the timeout never counts (scenario {@code snapshot-install-takes-long}).
- *   <li>A snapshot is published, or the log is compacted, before the sync (also {@code SnapshotCrashTest}).
+ *   <li>An install that outlasts the timeout never counts (scenario {@code
+ *       snapshot-install-takes-long}).
+ *   <li>A snapshot is published, or the log is compacted, before the sync (also {@code
+ *       SnapshotCrashTest}).
  * </ul>
  */
 class SnapshotTest {

@@ -46,7 +46,8 @@ import org.junit.jupiter.api.Timeout;
  * <ul>
  *   <li>A snapshot skips a pending proposal.
  *   <li>A hung snapshot blocks other groups.
- *   <li>A snapshot is deleted while it is still needed (also {@code SnapshotTransferTest} and {@code CorruptionTest}).
+ *   <li>A snapshot is deleted while it is still needed (also {@code SnapshotTransferTest} and
+ *       {@code CorruptionTest}).
  * </ul>
  */
 @Timeout(120)

@@ -36,9 +36,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks, among other things, that a JSON state machine replicates its state.
- */
+/** Checks, among other things, that a JSON state machine replicates its state. */
 class JsonStateMachineTest {
     record Join(String room, String user) {}
 

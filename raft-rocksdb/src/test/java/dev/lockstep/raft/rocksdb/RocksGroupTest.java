@@ -28,9 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.RocksDB;
 
-/**
- * Checks, among other things, that a RocksDB state machine replicates its state.
- */
+/** Checks, among other things, that a RocksDB state machine replicates its state. */
 class RocksGroupTest {
     private static final Codecs<String, String, Long> CODECS =
             new Codecs<>(Table.STRING, Table.STRING, Table.LONG);

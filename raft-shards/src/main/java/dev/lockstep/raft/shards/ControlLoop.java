@@ -16,7 +16,8 @@ import org.slf4j.LoggerFactory;
  * Runs a set's rounds on its loop. A round reads only local memory unless there is work, so idle
  * shards stay idle. Rounds are an election timeout apart, and a tenth of that while there is work.
  *
- * <p>The rounds, {@code Receiver} and {@code Mover} bound the work of placing shards. {@code ShardsTest} asserts the effect.
+ * <p>The rounds, {@code Receiver} and {@code Mover} bound the work of placing shards. {@code
+ * ShardsTest} asserts the effect.
  */
 final class ControlLoop {
     private static final Logger LOG = LoggerFactory.getLogger(ControlLoop.class);

@@ -27,9 +27,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Checks, among other things, that shards keep their data when they move.
- */
+/** Checks, among other things, that shards keep their data when they move. */
 class ShardsTest {
     @Test
     void hostsStayReadyAndReceiveOneReplicaAtATime() {

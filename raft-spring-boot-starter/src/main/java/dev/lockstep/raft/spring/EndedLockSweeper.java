@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
  * <p>A routine sweep needs two clocks to agree that a lock has ended: this instance's, and the log
  * time. A full quota is swept by this instance's clock alone, because the log time may lag.
  *
- * <p>The entries that one sweep deletes are limited, and so is the time spent in scans. {@code EndedLocksTest} asserts the effect.
+ * <p>The entries that one sweep deletes are limited, and so is the time spent in scans. {@code
+ * EndedLocksTest} asserts the effect.
  */
 final class EndedLockSweeper {
     private static final Logger LOG = LoggerFactory.getLogger(EndedLockSweeper.class);

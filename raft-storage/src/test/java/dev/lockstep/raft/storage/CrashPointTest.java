@@ -22,13 +22,17 @@ import org.junit.jupiter.api.Test;
  *
  * <p>The workload has batches, truncations, restarts, peer boots and segment rollovers.
  *
- * <p>The production log runs on {@link CrashDisk}, which cuts the power at each create, write, sync, rename, delete and directory sync. None, all or a random part of the unsynced sectors and directory changes survive. The test then reopens the log, compares it with what was acknowledged, and continues to use it.
+ * <p>The production log runs on {@link CrashDisk}, which cuts the power at each create, write,
+ * sync, rename, delete and directory sync. None, all or a random part of the unsynced sectors and
+ * directory changes survive. The test then reopens the log, compares it with what was acknowledged,
+ * and continues to use it.
  *
  * <p>Known Raft bugs that these tests guard against:
  *
  * <ul>
  *   <li>An fsync comes too late, or a directory is not synced after a rename.
- *   <li>A crash during recovery loses data (also {@code SnapshotCrashTest} and {@code OpeningTest}).
+ *   <li>A crash during recovery loses data (also {@code SnapshotCrashTest} and {@code
+ *       OpeningTest}).
  * </ul>
  */
 @Tag("simulation")

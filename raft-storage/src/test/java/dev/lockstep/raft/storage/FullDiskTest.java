@@ -27,7 +27,8 @@ import org.junit.jupiter.api.Test;
  * <p>Known Raft bugs that these tests guard against:
  *
  * <ul>
- *   <li>A full disk halts a replica or loses a write (also {@code FullDiskCrashTest} and {@code SmallFileSystemTest}).
+ *   <li>A full disk halts a replica or loses a write (also {@code FullDiskCrashTest} and {@code
+ *       SmallFileSystemTest}).
  * </ul>
  */
 class FullDiskTest {

@@ -38,7 +38,9 @@ import org.jspecify.annotations.Nullable;
  * leader appends a no-op to test this if needed. A leader with a slow disk needs a voter that is
  * four times as fast, and stays if the other voters have no faster quorum.
  *
- * <p>{@code HealthTest} and {@code SlowDiskTest} assert how long a stalled leader stays, and the latter also which disks count as different. {@code LogLimitHandoverTest} asserts how long a leader stays whose snapshots fail.
+ * <p>{@code HealthTest} and {@code SlowDiskTest} assert how long a stalled leader stays, and the
+ * latter also which disks count as different. {@code LogLimitHandoverTest} asserts how long a
+ * leader stays whose snapshots fail.
  */
 public final class LeaderTransferPolicy {
     /** The request id of automatic transfers. */

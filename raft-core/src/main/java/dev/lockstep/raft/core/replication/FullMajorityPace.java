@@ -17,7 +17,8 @@ import dev.lockstep.raft.core.state.Environment;
  * <p>A group that runs on the witness for this reason does so until the full majority is fast
  * again, or has caught up while the group was idle for an election timeout.
  *
- * <p>This bounds how long a slow follower delays writes beside a witness. {@code WitnessTest} asserts the effect.
+ * <p>This bounds how long a slow follower delays writes beside a witness. {@code WitnessTest}
+ * asserts the effect.
  */
 final class FullMajorityPace {
     private final Environment env;

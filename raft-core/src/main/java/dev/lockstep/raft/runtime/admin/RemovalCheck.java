@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A notice is also ignored if the replica has heard a leader since it asked.
  *
- * <p>A replica first asks after two election timeouts without a leader, and then at intervals that double up to eight. {@code MovedReplicaTest} asserts the effect.
+ * <p>A replica first asks after two election timeouts without a leader, and then at intervals that
+ * double up to eight. {@code MovedReplicaTest} asserts the effect.
  */
 public final class RemovalCheck {
     /** The election timeouts before the first question, which let an ordinary election finish. */

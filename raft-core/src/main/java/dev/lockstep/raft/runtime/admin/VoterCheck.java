@@ -14,7 +14,9 @@ import org.jspecify.annotations.Nullable;
  * may be outdated, and even a current one may name an incarnation whose directory is lost. Confined
  * to the core loop.
  *
- * <p>The check waits two election timeouts for a voter that is not connected, or for a leader. After that it accepts a voter that is merely down, and a replica that is cut off relies on its local configuration. {@code MovedReplicaTest} asserts the effect.
+ * <p>The check waits two election timeouts for a voter that is not connected, or for a leader.
+ * After that it accepts a voter that is merely down, and a replica that is cut off relies on its
+ * local configuration. {@code MovedReplicaTest} asserts the effect.
  */
 final class VoterCheck implements Predicate<ReplicaId> {
     /** The election timeouts after which a missing connection or leader is not waited for. */

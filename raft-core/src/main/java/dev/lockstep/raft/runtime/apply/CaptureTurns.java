@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * lapses after 30 s without output. A {@linkplain Turn#watch watched} turn is also reported once it
  * has stalled, whether or not it has lapsed.
  *
- * <p>{@code SnapshotTurnsTest} and {@code CaptureTurnsTest} assert the limit on turns. The latter and {@code StalledSnapshotTest} assert how long a snapshot can hang without a warning.
+ * <p>{@code SnapshotTurnsTest} and {@code CaptureTurnsTest} assert the limit on turns. The latter
+ * and {@code StalledSnapshotTest} assert how long a snapshot can hang without a warning.
  */
 public final class CaptureTurns {
     /**

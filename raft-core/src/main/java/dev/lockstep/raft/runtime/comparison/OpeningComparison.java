@@ -14,7 +14,8 @@ import java.util.function.ObjLongConsumer;
  * have changed, so a replica that could not be compared is compared later. It resumes if the leader
  * finds a difference without a majority. The absence of the other replicas never ends a difference.
  *
- * <p>The time for which readiness waits for a comparison is limited. {@code DivergenceSimulationTest} asserts the effect.
+ * <p>The time for which readiness waits for a comparison is limited. {@code
+ * DivergenceSimulationTest} asserts the effect.
  */
 final class OpeningComparison {
     private static final String NO_PEER =

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * checksum (u32), the durable bytes (u64), and a CRC-32C of these fields. A torn record only
  * restarts the download.
  *
- * <p>The interval between records bounds the part of a download that a restart repeats. {@code FileTransferTest} asserts the effect.
+ * <p>The interval between records bounds the part of a download that a restart repeats. {@code
+ * FileTransferTest} asserts the effect.
  */
 public final class ProgressRecord {
     public static final int BYTES = 40;

@@ -9,7 +9,9 @@ import dev.lockstep.raft.runtime.peer.PeerRequest.NodeRole;
  * log whether it is new or replaces a lost one, so it asks the leader. This affects health reports,
  * never the protocol. Thread-safe.
  *
- * <p>Until the leader responds, a replica that was added to a serving host is presumed new, for a time that {@code HostGroups} sets. A host that receives a moved replica therefore stays ready while it asks. {@code MovingReplicaReadinessTest} asserts the effect.
+ * <p>Until the leader responds, a replica that was added to a serving host is presumed new, for a
+ * time that {@code HostGroups} sets. A host that receives a moved replica therefore stays ready
+ * while it asks. {@code MovingReplicaReadinessTest} asserts the effect.
  */
 public final class Participation {
     /**

@@ -50,7 +50,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Opens, looks up and removes the groups of a host. Thread-safe.
  *
- * <p>A replica that is added to a serving host, and is not an initial voter, is presumed new for a few election timeouts. Meanwhile it does not affect the host's readiness, although no leader has confirmed yet that it is new. {@code MovingReplicaReadinessTest} asserts the effect.
+ * <p>A replica that is added to a serving host, and is not an initial voter, is presumed new for a
+ * few election timeouts. Meanwhile it does not affect the host's readiness, although no leader has
+ * confirmed yet that it is new. {@code MovingReplicaReadinessTest} asserts the effect.
  */
 public final class HostGroups {
     /**

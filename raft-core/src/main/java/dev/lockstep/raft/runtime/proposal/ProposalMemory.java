@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides whether a leader has the memory to hold or append a proposal. Confined to the core loop.
  *
- * <p>It also bounds the expected results in flight, by narrowing the window of appended commands according to {@code ResultSize}. {@code ResultMemoryTest} asserts the effect.
+ * <p>It also bounds the expected results in flight, by narrowing the window of appended commands
+ * according to {@code ResultSize}. {@code ResultMemoryTest} asserts the effect.
  */
 public final class ProposalMemory {
     private final RaftCore core;

@@ -6,7 +6,8 @@ import java.util.concurrent.atomic.AtomicLongFieldUpdater;
  * Measures a group's state machine: what its commands cost, and whether it is busy or stuck. The
  * group's apply queue updates it; any thread may read it.
  *
- * <p>This decides when a busy state machine starts to count as stalled. {@code ApplyLoadTest} and {@code SlowStateMachineTest} assert the effect.
+ * <p>This decides when a busy state machine starts to count as stalled. {@code ApplyLoadTest} and
+ * {@code SlowStateMachineTest} assert the effect.
  */
 public final class ApplyLoad {
     /** How long a call may take, beyond twice the usual cost, before it counts as a stall. */

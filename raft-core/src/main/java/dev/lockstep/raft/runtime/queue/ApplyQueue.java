@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * A serial executor for one group's state machine. Each task happens-before the next, even if the
  * queue moves to another thread. Thread-safe.
  *
- * <p>A group's turn on a shared thread is limited in tasks and in time. {@code ApplyLoopsTest} asserts the effect.
+ * <p>A group's turn on a shared thread is limited in tasks and in time. {@code ApplyLoopsTest}
+ * asserts the effect.
  */
 public final class ApplyQueue implements Executor {
     /** A turn yields to other groups after this many tasks or {@link #TURN_NANOS}. */

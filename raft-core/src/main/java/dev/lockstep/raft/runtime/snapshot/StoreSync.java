@@ -22,7 +22,8 @@ import org.slf4j.Logger;
 /**
  * Syncs a state machine's store for work on a snapshot loop, and says when to stop. Thread-safe.
  *
- * <p>Syncing before a checkpoint shortens the flush that the checkpoint does on the apply thread. {@code StoreTroubleTest} asserts the effect.
+ * <p>Syncing before a checkpoint shortens the flush that the checkpoint does on the apply thread.
+ * {@code StoreTroubleTest} asserts the effect.
  */
 final class StoreSync {
     private static final Logger LOG = Loggers.of(ReplicaSnapshots.class);

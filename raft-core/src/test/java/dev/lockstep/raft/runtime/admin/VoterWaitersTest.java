@@ -12,9 +12,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks, among other things, that {@code awaitVoter} waits for a committed configuration.
- */
+/** Checks, among other things, that {@code awaitVoter} waits for a committed configuration. */
 class VoterWaitersTest {
     private static final ReplicaId FIRST = new ReplicaId(NodeId.of("n1"), new UUID(0, 1));
     private static final ReplicaId SECOND = new ReplicaId(NodeId.of("n2"), new UUID(0, 2));

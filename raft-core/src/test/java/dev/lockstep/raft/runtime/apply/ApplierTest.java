@@ -55,7 +55,8 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks, among other things, that an exception of the state machine halts the replica at that entry.
+ * Checks, among other things, that an exception of the state machine halts the replica at that
+ * entry.
  */
 class ApplierTest {
     private static final GroupId GROUP = GroupId.of("g");

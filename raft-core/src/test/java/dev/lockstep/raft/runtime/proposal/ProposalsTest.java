@@ -22,7 +22,9 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks, among other things, that a proposal outside a session is never applied twice, that an uncommitted one has an unknown outcome after a leader change, and that calls on an isolated host end by their deadline.
+ * Checks, among other things, that a proposal outside a session is never applied twice, that an
+ * uncommitted one has an unknown outcome after a leader change, and that calls on an isolated host
+ * end by their deadline.
  */
 class ProposalsTest extends ProposalStages {
     private static final ReplicaId LEADER = replica("n2");

@@ -6,9 +6,7 @@ import dev.lockstep.raft.message.LogTimeReply;
 import dev.lockstep.raft.model.NodeId;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks, among other things, that durations in log time ignore steps of the wall clock.
- */
+/** Checks, among other things, that durations in log time ignore steps of the wall clock. */
 class LogClockTest {
     private static final long MILLI = 1_000_000;
     private static final NodeId PEER = NodeId.of("n2");

@@ -41,7 +41,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks, among other things, that a partial backup is refused, that a stuck reader delays nothing, and that session commands apply once after a restore.
+ * Checks, among other things, that a partial backup is refused, that a stuck reader delays nothing,
+ * and that session commands apply once after a restore.
  */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class OnlineBackupTest {

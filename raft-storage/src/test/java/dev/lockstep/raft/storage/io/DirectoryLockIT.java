@@ -24,9 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Checks, among other things, that a second process on one directory is refused.
- */
+/** Checks, among other things, that a second process on one directory is refused. */
 @Tag("slow")
 class DirectoryLockIT {
     @TempDir Path directory;

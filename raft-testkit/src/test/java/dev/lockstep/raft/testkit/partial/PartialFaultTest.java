@@ -34,7 +34,8 @@ import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
  *       avoids a broken link.
  * </ul>
  *
- * <p>The faults are flapping, pauses, crashes, lost large packets, a slow, broken or one-way link, and a slow disk. The simulation has no remote clients and no quiescent groups.
+ * <p>The faults are flapping, pauses, crashes, lost large packets, a slow, broken or one-way link,
+ * and a slow disk. The simulation has no remote clients and no quiescent groups.
  */
 class PartialFaultTest {
     private static final int QUICK_SEEDS = Plan.Kind.values().length;

@@ -13,9 +13,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks, among other things, that bytes that change between hosts are detected.
- */
+/** Checks, among other things, that bytes that change between hosts are detected. */
 class CorruptLinkTest extends LeakChecked {
     @Test
     void blockThatLostBytesTimesOutAlthoughMoreKeepArriving() throws IOException {

@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
  * so that a pause of the process is not blamed on a callback. Idle threads end unless they hold a
  * lock. The state is guarded by this.
  *
- * <p>This bounds how long one callback blocks the others. {@code CallbackThreadsTest} and {@code CallbackOverlapTest} assert the effect.
+ * <p>This bounds how long one callback blocks the others. {@code CallbackThreadsTest} and {@code
+ * CallbackOverlapTest} assert the effect.
  */
 final class CallbackThreads implements Callbacks {
     private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);

@@ -34,9 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Checks, among other things, that concurrent queries keep their read level.
- */
+/** Checks, among other things, that concurrent queries keep their read level. */
 class ConcurrentQueriesTest {
     private static final Payload ONE = Payload.of(1);
     private static final Payload CHEAP = Payload.of("cheap");

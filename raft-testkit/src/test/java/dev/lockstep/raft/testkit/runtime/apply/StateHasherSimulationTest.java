@@ -29,7 +29,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks, among other things, that a quiet group compares its states, and that a deploy raises no false alarm.
+ * Checks, among other things, that a quiet group compares its states, and that a deploy raises no
+ * false alarm.
  */
 @Tag("simulation")
 class StateHasherSimulationTest {

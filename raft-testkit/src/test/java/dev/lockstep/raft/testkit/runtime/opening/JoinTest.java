@@ -12,9 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks, among other things, that {@code join} retries until the node is a member.
- */
+/** Checks, among other things, that {@code join} retries until the node is a member. */
 class JoinTest {
     private final RaftCluster cluster = RaftCluster.simulated(1, 1);
 

@@ -15,9 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks, among other things, that an abandoned write is not sent.
- */
+/** Checks, among other things, that an abandoned write is not sent. */
 class AbandonedProposalTest {
     private static final Codec<Long> NUMBERS = Codec.of(Payload::of, Payload::asLong);
 
