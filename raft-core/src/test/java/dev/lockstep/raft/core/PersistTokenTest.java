@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
  * <p>Known Raft bugs that these tests guard against:
  *
  * <ul>
- *   <li>A persist token of an earlier leadership confirms other entries (an ABA problem) (scenario
+ *   <li>A persist token of an earlier leadership confirms other entries, an ABA problem (scenario
  *       {@code persistence-tokens}).
  * </ul>
  */

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A {@link ScheduleReader} reports the next deadline. When it has passed, this class reads the
  * schedule again behind the committed entries, and proposes what is still due.
  *
- * <p>Only one command is in flight, so it skips admission. Repeats of a command are paced, and the
+ * <p>Only one command is in flight, and it skips admission. Repeats of a command are paced, and the
  * reader limits the time spent asking for the next timer. {@code ScheduledCommandTest} asserts the
  * effect.
  */
