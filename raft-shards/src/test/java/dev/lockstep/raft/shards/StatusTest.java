@@ -16,9 +16,11 @@ import dev.lockstep.raft.spi.StateMachine;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -232,8 +234,8 @@ class StatusTest {
                 .noneMatch(each -> each.message().contains("4 voters"));
     }
 
-    @Test
-    void copyIsBlockedOnlyWhileItDoesNotFitAndShowsItsBytes() {
+    /** Returns hosts on which a copy of the only shard to n4 takes 16 seconds. */
+    private static SimulatedHosts hostsWithSlowCopy() {
         SimulatedHosts hosts = new SimulatedHosts(6, 1);
         hosts.options =
                 RaftOptions.defaults().with().keptLogBytes(0).snapshotChunkBytes(64 << 10).build();
@@ -245,6 +247,29 @@ class StatusTest {
             nodes(1, 3).forEach(node -> hosts.join(hosts.host(node).group("s-0-of-1").snapshot()));
         }
         hosts.network.setBandwidth(STATE_BYTES / 16);
+        return hosts;
+    }
+
+    @Test
+    void progressOfACopyIsAdvertisedOncePerElectionTimeout() {
+        SimulatedHosts hosts = hostsWithSlowCopy();
+        hosts.join(hosts.shards("n2").setHosts(nodes(2, 4)));
+        Shards set = hosts.shards("n2");
+        hosts.await("the copy has begun", () -> !set.copies().isEmpty());
+
+        int timeouts = 5;
+        Set<Long> advertised = new HashSet<>();
+        for (int step = 0; step < 20 * timeouts; step++) {
+            hosts.pass(hosts.options.electionTimeout().toMillis() / 20);
+            set.copies().forEach(copy -> advertised.add(copy.transferredBytes()));
+        }
+
+        assertThat(advertised).hasSizeBetween(2, timeouts + 1);
+    }
+
+    @Test
+    void copyIsBlockedOnlyWhileItDoesNotFitAndShowsItsBytes() {
+        SimulatedHosts hosts = hostsWithSlowCopy();
         hosts.disk("n4").setCapacity(hosts.disk("n4").usedBytes() + STATE_BYTES / 4);
         hosts.join(hosts.shards("n2").setHosts(nodes(2, 4)));
         hosts.pass(15_000);

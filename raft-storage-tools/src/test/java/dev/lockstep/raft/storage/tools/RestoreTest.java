@@ -2,9 +2,13 @@ package dev.lockstep.raft.storage.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.model.ClusterId;
+import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.Backup;
+import dev.lockstep.raft.node.BackupSet;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.storage.tools.Tool.Result;
@@ -102,6 +106,32 @@ class RestoreTest {
             assertThat(anew.add("n2", 1).index()).isGreaterThan(token.index());
             assertThat(anew.sum("n3")).isEqualTo(backedUp + 2);
         }
+    }
+
+    @Test
+    void shardsAreAdvisedToSetTheHostList() throws Exception {
+        String[] groups = {"s-directory", "s-0-of-1"};
+        try (Cluster old = new Cluster("old", groups);
+                BackupSet set =
+                        BackupSet.open(
+                                at("backup"),
+                                new ClusterId("old"),
+                                Arrays.stream(groups).map(GroupId::of).toList())) {
+            old.start("n1", at("n1")).start("n2", at("n2")).start("n3", at("n3"));
+            for (String group : groups) {
+                Cluster.add(old.group("n1", group), 1);
+                try (Backup backup = old.group("n1", group).backup().join()) {
+                    set.save(GroupId.of(group), backup.stream(), true);
+                }
+            }
+        }
+
+        Result restored = restore("--index-floor", 10, "--allow-incomplete");
+
+        assertThat(restored.exit()).as(restored.toString()).isZero();
+        assertThat(restored.out())
+                .contains("shards hosts NODE,... --set s")
+                .doesNotContain("lockstep members");
     }
 
     /** The second cluster knows nothing of the first, which may have served for long. */

@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
@@ -308,6 +309,23 @@ class DivergenceSimulationTest {
 
         assertThat(becomesReady(first, 1_000 + 6 * hashMillis + 3_000)).isFalse();
         assertThat(halted()).containsExactly(first);
+    }
+
+    @Test
+    void readInTheSameBatchDoesNotLetReadinessSkipTheComparison() {
+        start(3);
+        String node = follower();
+        step = 2;
+        hashCost = Duration.ofSeconds(1); // so that the replica catches up before it halts
+        restart(node);
+
+        CompletableFuture<Payload> read = group.on(node).read(ONE, ReadLevel.LINEARIZABLE);
+        CompletableFuture<Long> ready = group.on(node).awaitReady();
+        pass(10_000);
+
+        assertThat(read).isCompleted();
+        assertThat(ready).isNotCompleted();
+        assertThat(halted()).containsExactly(node);
     }
 
     @Test
