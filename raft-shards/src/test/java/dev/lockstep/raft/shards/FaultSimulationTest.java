@@ -109,11 +109,11 @@ class FaultSimulationTest {
         run(seed);
     }
 
-    /** Run more with {@code -Dseeds=N}, from {@code -Dseed=FIRST}. */
+    /** Run more with {@code -Dseeds=N}, from {@code -Dlockstep.seed=FIRST}. */
     @Tag("slow")
     @Test
     void moreRandomFaults() throws IOException {
-        long first = Long.getLong("seed", 4);
+        long first = Long.getLong("lockstep.seed", 4);
         for (long seed = first; seed < first + Long.getLong("seeds", 8); seed++) {
             run(seed);
         }

@@ -24,11 +24,11 @@ class RandomOperationsTest {
     private static final int STEPS = 600;
 
     static LongStream seeds() {
-        Long one = Long.getLong("seed");
+        Long one = Long.getLong("lockstep.seed");
         return one != null ? LongStream.of(one) : LongStream.rangeClosed(1, 30);
     }
 
-    @ParameterizedTest(name = "-Dseed={0}")
+    @ParameterizedTest(name = "-Dlockstep.seed={0}")
     @MethodSource("seeds")
     void storeAndModelAgree(long seed) throws IOException {
         Random random = new Random(seed);

@@ -44,7 +44,7 @@ class FuzzIT {
     /** Enough for the minimum number of inputs on a busy machine. */
     private static final int LONG_ENOUGH_SECONDS = 30;
 
-    private static final int SEED = Integer.getInteger("lockstep.fuzz.seed", 1);
+    private static final int SEED = Integer.getInteger("lockstep.seed", 1);
     private static final Pattern DONE = Pattern.compile("#(\\d+)\\s+DONE +cov: \\d+.*");
     private static final String ONLY = System.getProperty("lockstep.fuzz.only", "");
 

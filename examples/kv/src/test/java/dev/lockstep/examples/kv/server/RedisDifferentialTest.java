@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Compares this server with Redis 7.0 on random command sequences from two connections. {@code
- * -Dredis.seed} sets the first seed and {@code -Dredis.sequences} the number of seeds.
+ * -Dlockstep.seed} sets the first seed and {@code -Dredis.sequences} the number of seeds.
  *
  * <p>The connections interleave pipelines, transactions and invalid arguments, and a third compares
  * the data. Replies must be equal, except for the order of keys, the choice of {@code RANDOMKEY},
@@ -33,7 +33,7 @@ class RedisDifferentialTest {
 
     @Test
     void repliesAndDataMatchRedis(@TempDir Path directory) throws Exception {
-        long first = Long.getLong("redis.seed", 1);
+        long first = Long.getLong("lockstep.seed", 1);
         long end = first + Long.getLong("redis.sequences", 60);
         try (RedisProcess redis = RedisProcess.start(directory);
                 TestServer server = new TestServer()) {
@@ -51,7 +51,7 @@ class RedisDifferentialTest {
     private String describe(long seed, Throwable failure) {
         return """
                 %s
-                Repeat with -Dredis.seed=%d. Commands and Redis's replies ('|' continues a pipeline):
+                Repeat with -Dlockstep.seed=%d. Commands and Redis's replies ('|' continues a pipeline):
                 %s"""
                 .formatted(failure.getMessage(), seed, String.join("\n", transcript));
     }

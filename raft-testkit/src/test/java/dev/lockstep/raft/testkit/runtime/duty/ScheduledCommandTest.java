@@ -49,7 +49,7 @@ class ScheduledCommandTest {
 
     private SimulatedWorld world;
     private final RaftCluster cluster =
-            SimulatedWorld.cluster(3, Long.getLong("seed", 1), created -> world = created);
+            SimulatedWorld.cluster(3, Long.getLong("lockstep.seed", 1), created -> world = created);
 
     @AutoClose
     private final LoggedLines logged =
@@ -91,7 +91,9 @@ class ScheduledCommandTest {
         open(Alarms::new);
         long due = set(12_000);
         for (String node : cluster.nodes()) {
-            lead(node);
+            if (!node.equals(group.leader())) {
+                lead(node);
+            }
             pass(2_000);
         }
         cluster.kill(group.leader());
