@@ -101,8 +101,41 @@
                                 <exclude>META-INF/MANIFEST.MF</exclude>
                             </excludes>
                         </filter>
+                        <!-- These jars each have the Apache license, which a transformer includes once. -->
+                        <filter>
+                            <artifact>dev.lockstep:*</artifact>
+                            <excludes>
+                                <exclude>META-INF/LICENSE</exclude>
+                            </excludes>
+                        </filter>
+                        <filter>
+                            <artifact>io.micrometer:*</artifact>
+                            <excludes>
+                                <exclude>META-INF/LICENSE</exclude>
+                            </excludes>
+                        </filter>
+                        <filter>
+                            <!-- The jar for x86_64 has the same POM. -->
+                            <artifact>io.netty:netty-transport-native-epoll:jar:linux-aarch_64</artifact>
+                            <excludes>
+                                <exclude>META-INF/maven/**</exclude>
+                            </excludes>
+                        </filter>
                     </filters>
                     <transformers>
+                        <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                            <resource>META-INF/LICENSE</resource>
+                            <file>${project.build.outputDirectory}/META-INF/LICENSE</file>
+                        </transformer>
+                        <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
+                            <resource>META-INF/LICENSE.txt</resource>
+                        </transformer>
+                        <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
+                            <resource>META-INF/NOTICE</resource>
+                        </transformer>
+                        <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
+                            <resource>META-INF/io.netty.versions.properties</resource>
+                        </transformer>
                         <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
                         <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
                             <mainClass>dev.lockstep.raft.cli.Main</mainClass>
