@@ -223,6 +223,18 @@ class StatusTest {
     }
 
     @Test
+    void remedyForAnotherGroupsEvenVotersDoesNotMentionShards() {
+        SimulatedHosts hosts = new SimulatedHosts(4, 1).found(3);
+        for (String node : nodes(1, 2)) {
+            hosts.host(node).open("other", Nodes.parse(nodes(1, 2)), new Tally());
+        }
+        hosts.pass(10_000);
+
+        assertThat(remedies(hosts, "n1"))
+                .contains("Add a third voter or a witness with 'lockstep members add'.");
+    }
+
+    @Test
     void directoryPassesFourVotersWithoutAWarning() {
         SimulatedHosts hosts = new SimulatedHosts(5, 1).found(3).add(4, 5);
         hosts.crash("n5");

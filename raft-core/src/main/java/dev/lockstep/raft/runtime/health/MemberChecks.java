@@ -19,10 +19,13 @@ import java.util.TreeSet;
 public final class MemberChecks {
     public static final String NODES = "nodes";
     private static final String VOTERS = "voters";
-    private static final String REPLACE_NODE =
+    static final String REPLACE_NODE =
             "Start that node if it is down; otherwise run 'lockstep doctor' on it, and"
                     + " check the network. If it is gone for good, run 'lockstep members replace'"
                     + " or 'lockstep members remove'.";
+    static final String ADD_VOTERS =
+            "The loss of that voter's disk loses acknowledged writes. Open the group on two more"
+                    + " hosts, and run 'lockstep members add' for each.";
     private static final String KEEP_NODE =
             "Start that node if it is down; otherwise run 'lockstep doctor' on it, and"
                     + " check the network. Keep its data directory: it may hold the only copy of"
@@ -155,9 +158,7 @@ public final class MemberChecks {
                                 (names.size() == 1 ? "1 group has" : names.size() + " groups have")
                                         + " only 1 voter, although the cluster has at least 3 hosts: "
                                         + Phrases.some(names),
-                                "The loss of that voter's disk loses acknowledged"
-                                        + " writes. Open the group on two more hosts, and run"
-                                        + " 'lockstep members add' for each.")
+                                ADD_VOTERS)
                         .inGroup(names.get(0)));
     }
 

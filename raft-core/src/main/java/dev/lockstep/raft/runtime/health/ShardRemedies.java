@@ -2,7 +2,6 @@ package dev.lockstep.raft.runtime.health;
 
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.RecentError;
-import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -20,10 +19,11 @@ public final class ShardRemedies {
      */
     public static HostFinding adapt(HostFinding finding, boolean hasOtherGroups) {
         String usual = finding.remedy();
-        String own =
-                usual != null && usual.contains("'lockstep members")
-                        ? remedy(Objects.requireNonNullElse(finding.code(), finding.check()))
-                        : null;
+        if (usual == null) {
+            return finding;
+        }
+        String code = finding.code();
+        String own = code == null ? insteadOf(usual) : forCode(code);
         return own == null
                 ? finding
                 : new HostFinding(
@@ -38,21 +38,29 @@ public final class ShardRemedies {
     /** Returns a fault's remedy. Any group may be named like a shard, so the usual one stays. */
     public static String ofFault(String code, @Nullable String group) {
         String usual = RecentError.remedyFor(code);
-        String own = group != null && SET_GROUP.matcher(group).matches() ? remedy(code) : null;
+        String own = group != null && SET_GROUP.matcher(group).matches() ? forCode(code) : null;
         return own == null ? usual : "For shards: " + own + " For other groups: " + usual;
     }
 
-    private static @Nullable String remedy(String codeOrCheck) {
-        return switch (codeOrCheck) {
-            case MemberChecks.NODES ->
+    /** Only faults have a code, and a check's other remedies also suit shards. */
+    private static @Nullable String insteadOf(String usual) {
+        return switch (usual) {
+            case MemberChecks.REPLACE_NODE ->
                     "Start that node if it is down; otherwise run 'lockstep doctor' on"
                             + " it, and check the network. If it is gone for good, set a host"
                             + " list without it"
                             + COMMAND;
-            case "voters" ->
+            case MemberChecks.ADD_VOTERS ->
                     "The loss of a sole voter's disk loses acknowledged writes. Set a list of at least three hosts"
                             + COMMAND;
-            case "zones" -> "Set a list with hosts in at least three zones" + COMMAND;
+            case ZoneCheck.SPREAD_VOTERS ->
+                    "Set a list with hosts in at least three zones" + COMMAND;
+            default -> null;
+        };
+    }
+
+    private static @Nullable String forCode(String code) {
+        return switch (code) {
             case "AMNESIA" ->
                     "Check for a wrong path or an unmounted volume. If a majority is"
                             + " gone, see 'lockstep storage recover-group'. If only this replica's"

@@ -21,6 +21,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ZoneCheck {
     private static final String NAME = "zones";
+    static final String SPREAD_VOTERS =
+            "Spread the voters over at least three zones, with fewer than half in each: use"
+                    + " 'lockstep members add', 'promote' or 'replace'. A witness is enough for the"
+                    + " third zone.";
 
     private ZoneCheck() {}
 
@@ -86,10 +90,7 @@ public final class ZoneCheck {
                         spread.fatalZones().isEmpty()
                                 ? "Set the key 'zone' on each voter without one, after"
                                         + " upgrading it if necessary, and start it."
-                                : "Spread the voters over at least three zones, with"
-                                        + " fewer than half in each: use 'lockstep members"
-                                        + " add', 'promote' or 'replace'. A witness is enough"
-                                        + " for the third zone.")
+                                : SPREAD_VOTERS)
                 .inGroup(groups.get(0));
     }
 }
