@@ -12,7 +12,9 @@ import dev.lockstep.raft.model.Payload;
  * @param index the command's log index for {@code DONE}, and for {@code UNKNOWN} if the command
  *     took effect but its response is too large to send; for {@code NOT_DONE}, 1 if the entry was
  *     overwritten, 2 if the leader stepped down or stopped and 3 if the command is invalid or, with
- *     an explanation that starts with "the command is held back", held back; otherwise 0
+ *     an explanation that starts with "the command is held back", held back; for {@code
+ *     NOT_LEADER}, if the leader lacks the command's predecessor in its stream, 1 more than the
+ *     stream's last position in the leader's log; otherwise 0
  * @param result the response for {@code DONE}; the retry delay in milliseconds, as a long, for
  *     {@code OVERLOADED}; otherwise an explanation in UTF-8
  */
@@ -25,7 +27,7 @@ public record ProposalReply(long term, long id, Outcome outcome, long index, Pay
         /**
          * Nothing was appended, because the replica is not the leader. Retry with the next leader.
          * A leader also gives this outcome, with an explanation, to a membership change that cannot
-         * start yet.
+         * start yet, and with a positive index to a command that arrives before its predecessor.
          */
         NOT_LEADER,
         /** Nothing was appended, because the leader's backlog is too large. */

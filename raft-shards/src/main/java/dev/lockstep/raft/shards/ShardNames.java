@@ -8,6 +8,11 @@ import java.util.regex.Pattern;
 /**
  * The names of a set's groups. A shard's name includes the count, so a process with a wrong count
  * cannot send a key to a wrong shard.
+ *
+ * <p>Other modules recognize these groups by their names, and must follow any change: {@code
+ * ShardRemedies} in raft-core, {@code ShardOperations} in raft-admin, {@code ShardGroups} in
+ * raft-cli, {@code MemberAdvice} in raft-storage-tools, {@code HostMeters} in
+ * raft-metrics-micrometer, and {@code ShardChecks} and {@code ShardsServer} in raft-harness.
  */
 record ShardNames(String set, int count) {
     static final int MAX_COUNT = 4096;
