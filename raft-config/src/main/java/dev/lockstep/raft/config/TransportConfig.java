@@ -126,7 +126,12 @@ record TransportConfig(NettyOptions options, @Nullable TlsOptions tls) {
         for (PeerAddress peer : peers) {
             if (!isLoopback(new InetSocketAddress(peer.host(), peer.port()))) {
                 throw new IllegalArgumentException(
-                        peer + " isn't on this machine's loopback interface" + advice);
+                        peer.host().contains("://")
+                                ? "the address of "
+                                        + peer.node()
+                                        + " starts with a scheme such as http://, but peers are"
+                                        + " not URLs. Write it as node=host:port"
+                                : peer + " isn't on this machine's loopback interface" + advice);
             }
         }
         if (bindAddress != null && !isLoopback(bindAddress)) {

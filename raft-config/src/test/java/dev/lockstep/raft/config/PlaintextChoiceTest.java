@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.CharBuffer;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -66,6 +67,16 @@ class PlaintextChoiceTest {
                                 .map(Map.of(choice, true)))) {
             assertThat(load(section, loader)).extracting("tls").isNull();
         }
+    }
+
+    @Test
+    void peerWithASchemeIsNotAdvisedToUseTls() {
+        Map<String, String> url = Map.of("peers", "n1=http://127.0.0.1:9");
+
+        assertThatThrownBy(minimal().map(url)::load)
+                .hasMessageContainingAll("n1", "scheme", "node=host:port")
+                .hasMessageNotContaining("TLS");
+        assertThat(minimal().map(url).map(Map.of(PEERS, true)).load().tls()).isEmpty();
     }
 
     @ParameterizedTest
