@@ -67,7 +67,12 @@ final class ClientConfig {
 
     /** Returns a reader of the file, after checking that the file has a token now. */
     static Supplier<String> tokenFile(Path file) {
-        Values.token(readToken(file), file.toString());
+        String token = readToken(file);
+        if (token.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "the file " + file + " is empty; write the token to it");
+        }
+        Values.token(token, file.toString());
         return () -> readToken(file);
     }
 

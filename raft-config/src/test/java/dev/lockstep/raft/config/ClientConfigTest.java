@@ -6,9 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.transport.netty.TlsOptions;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ClientConfigTest {
     @Test
@@ -31,6 +36,17 @@ class ClientConfigTest {
         assertThat(config.clientServer().orElseThrow())
                 .extracting("tls")
                 .isEqualTo(TlsOptions.of(Path.of("a"), Path.of("b")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", " \r\n", "\uFEFF\n"})
+    void emptyTokenFileIsNamed(String content, @TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("token"), content);
+        ConfigLoader loader =
+                minimal().map(Map.of("client.seeds", "127.0.0.1:9", "client.token-file", file));
+
+        assertThatThrownBy(loader::loadClient)
+                .hasMessageContainingAll("client.token-file", file + " is empty");
     }
 
     @Test
