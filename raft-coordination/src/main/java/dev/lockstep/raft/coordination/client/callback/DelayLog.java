@@ -15,12 +15,15 @@ final class DelayLog {
     /** The default of {@code staleAfter}: a client with such a delay counts as suspended. */
     private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    /** Such a delay makes calls miss a short deadline. It is logged only as the first warning. */
+    private static final long FIRST_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     /** A wait of any length can span one tick. */
     static final long MIN_DELAY_NANOS = 2 * Callbacks.TICK_NANOS;
 
     private static final long REPEAT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private final long limitNanos;
+    private long limitNanos;
 
     /** The number of permits that callbacks hold or are about to receive, by maximum hold time. */
     private final NavigableMap<Long, Integer> holds = new TreeMap<>();
@@ -34,7 +37,7 @@ final class DelayLog {
      * a lock.
      */
     DelayLog(OverlapPolicy policy) {
-        limitNanos = policy.isDefault() ? LIMIT_NANOS : Long.MAX_VALUE;
+        limitNanos = policy.isDefault() ? FIRST_LIMIT_NANOS : Long.MAX_VALUE;
     }
 
     synchronized void countHolds(long maxHoldNanos, int change) {
@@ -62,6 +65,7 @@ final class DelayLog {
                 return;
             }
             warnedNanos = nowNanos;
+            limitNanos = Math.max(limitNanos, LIMIT_NANOS);
         }
         LOG.warn(
                 "A callback of {} has waited {} ms for other callbacks, which run one at a time."

@@ -1,13 +1,16 @@
 package dev.lockstep.raft.coordination.client.callback;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.lockstep.raft.coordination.Warnings;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class DelayLogTest {
@@ -29,11 +32,60 @@ class DelayLogTest {
 
     @Test
     void longWaitsAreLoggedOnceAMinute() {
-        assertThat(warns(4, 0)).isFalse();
         assertThat(warns(5, 1)).isTrue();
         assertThat(warns(50, 60)).isFalse();
         assertThat(warns(0, 61)).isFalse();
         assertThat(warns(5, 61)).isTrue();
+    }
+
+    @Test
+    void waitOfASecondIsLoggedOnce() {
+        log.waited(watch, MILLISECONDS.toNanos(999));
+        log.report(0);
+        assertThat(warnings.lines).isEmpty();
+        assertThat(warns(1, 0)).isTrue();
+        assertThat(warns(4, 100)).isFalse();
+        assertThat(warns(5, 100)).isTrue();
+    }
+
+    @Test
+    @Tag("slow")
+    void blockedListenerIsLoggedAndOthersKeepWaiting() {
+        Callbacks callbacks = new CallbackThreads("test", OverlapPolicy.byDefault());
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        try {
+            callbacks.execute(watch, released::join);
+            CompletableFuture<Void> call = CompletableFuture.runAsync(() -> {}, callbacks);
+            await().atMost(Duration.ofMinutes(1)).until(() -> !warnings.lines.isEmpty());
+            assertThat(warnings.lines)
+                    .singleElement()
+                    .asString()
+                    .contains("has waited 1000 ms", "callbackOverlap");
+            assertThat(call).isNotDone();
+        } finally {
+            released.complete(null);
+            callbacks.close();
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void quickListenerIsNotLogged() {
+        Callbacks callbacks = new CallbackThreads("test", OverlapPolicy.byDefault());
+        try {
+            await().during(Duration.ofMillis(1_500))
+                    .pollInterval(Duration.ofMillis(1))
+                    .atMost(Duration.ofMinutes(1))
+                    .until(
+                            () -> {
+                                callbacks.execute(watch, () -> {});
+                                CompletableFuture.runAsync(() -> {}, callbacks).join();
+                                return true;
+                            });
+            assertThat(warnings.lines).isEmpty();
+        } finally {
+            callbacks.close();
+        }
     }
 
     @Test
