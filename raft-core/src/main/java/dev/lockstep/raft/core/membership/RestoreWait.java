@@ -3,7 +3,6 @@ package dev.lockstep.raft.core.membership;
 import dev.lockstep.raft.core.log.LogView;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.state.Environment;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Tells whether a learner that needs no comparison is still restoring its state or replaying the
@@ -57,7 +56,7 @@ final class RestoreWait {
      */
     private boolean lagsSteadily() {
         long timeoutNanos = env.electionTimeoutNanos();
-        long lagNanos = TimeUnit.MILLISECONDS.toNanos(learner.stalledMillis());
+        long lagNanos = learner.stalledMillis() * 1_000_000;
         return lagNanos > timeoutNanos && 2 * lagNanos + timeoutNanos < stalledNanos;
     }
 

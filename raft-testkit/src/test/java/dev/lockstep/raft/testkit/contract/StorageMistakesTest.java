@@ -334,7 +334,8 @@ class StorageMistakesTest {
                         "snapshots.write",
                         call -> {
                             SnapshotStore.Content content = call.arg(2);
-                            return call.proceedWith(2, (SnapshotStore.Content) content::writeTo);
+                            return call.proceedWith(
+                                    2, (SnapshotStore.Content) out -> content.writeTo(out));
                         }),
                 of(
                         "chunksAddUpToTheSnapshot",

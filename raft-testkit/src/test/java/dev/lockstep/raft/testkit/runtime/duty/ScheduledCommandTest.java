@@ -172,7 +172,13 @@ class ScheduledCommandTest {
     @Test
     void commandThatTimesOutRunsOnceAndLaterOnesFollow() {
         cluster.options(
-                RaftOptions.defaults().with().proposalTimeout(Duration.ofMillis(300)).build());
+                RaftOptions.defaults()
+                        .with()
+                        .proposalTimeout(Duration.ofMillis(300))
+                        .electionTimeout(
+                                Duration.ofSeconds(3)) // so that the isolation deposes nobody
+                        .heartbeatInterval(Duration.ofMillis(100))
+                        .build());
         open(Alarms::new);
         set(200);
         long later = set(5_000);
