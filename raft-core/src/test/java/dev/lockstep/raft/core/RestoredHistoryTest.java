@@ -163,6 +163,24 @@ class RestoredHistoryTest {
     }
 
     @RepeatedTest(SEEDS)
+    void lostRestoreThatReturnsWhileItsSuccessorRestartsYields() {
+        Host lost = restore(2);
+        lost.isolated = true;
+        Host later = restoreFromBackupOf(lost, 1);
+        world.settle();
+        world.settle();
+        later.crash();
+        lost.isolated = false;
+
+        later.start();
+        world.connectAll();
+        world.settle();
+        world.settle();
+
+        assertThat(world.leaders()).containsExactly(later);
+    }
+
+    @RepeatedTest(SEEDS)
     void restoresThatStartTogetherWaitUntilTheOthersAreDropped() {
         List<Host> all = List.of(restore(1), restore(2), restore(3));
         world.settle();

@@ -108,10 +108,11 @@ final class HistoryConflict {
     }
 
     /**
-     * Returns the twins to which this replica yields. A predecessor yields to its leader instead.
+     * Returns the twins to which this replica yields. If it may have served, it has later writes
+     * than its predecessor, which then yields instead.
      */
-    List<NodeId> servingTwins(Founding held, boolean leads) {
-        return twinsThat(each -> hasLeader(each) && !(leads && precedes(each, held)));
+    List<NodeId> servingTwins(Founding held, boolean mayHaveServed) {
+        return twinsThat(each -> hasLeader(each) && !(mayHaveServed && precedes(each, held)));
     }
 
     boolean hasOnlyTwins() {

@@ -7,6 +7,7 @@ import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.KnownLeader;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.RoleTransitions;
+import dev.lockstep.raft.core.state.TermState;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.FoundingState.Commands;
@@ -57,6 +58,7 @@ public final class HistoryGuard {
     private final Environment env;
     private final BootstrapState bootstrap;
     private final Outbox outbox;
+    private final TermState terms;
     private final KnownLeader knownLeader;
     private final Configurations configurations;
     private final CommandTracker commands;
@@ -80,6 +82,7 @@ public final class HistoryGuard {
             Environment env,
             BootstrapState bootstrap,
             Outbox outbox,
+            TermState terms,
             KnownLeader knownLeader,
             Configurations configurations,
             CommandTracker commands,
@@ -88,6 +91,7 @@ public final class HistoryGuard {
         this.env = env;
         this.bootstrap = bootstrap;
         this.outbox = outbox;
+        this.terms = terms;
         this.knownLeader = knownLeader;
         this.configurations = configurations;
         this.commands = commands;
@@ -321,8 +325,9 @@ public final class HistoryGuard {
         boolean knowsLeader = knownLeader.replica() != null;
         // A tentative leader counts only against a restore from its own backup.
         boolean hasLeader = knowsLeader && (!isTentative() || known.hasOnlyTwins());
+        boolean mayHaveServed = terms.hardState().vote() != null; // a restore stores no vote
         List<NodeId> servingTwins =
-                isTentative() ? known.servingTwins(held, knowsLeader) : List.of();
+                isTentative() ? known.servingTwins(held, mayHaveServed) : List.of();
         boolean halts =
                 !servingTwins.isEmpty()
                         || known.mustHalt(held, configurations.membership(), own, hasLeader);

@@ -131,6 +131,7 @@ public final class RaftState {
                         env,
                         bootstrap,
                         outbox,
+                        terms,
                         knownLeader,
                         configurations,
                         commands,
