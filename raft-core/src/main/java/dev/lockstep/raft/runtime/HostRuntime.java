@@ -176,7 +176,7 @@ public final class HostRuntime {
         workers = rollback;
         clock = parts.clock();
         memory = parts.memory();
-        PluginCheck plugins = new PluginCheck(store);
+        PluginCheck plugins = new PluginCheck(store.identity().node());
         RecentErrors errors = new RecentErrors(clock);
         metrics = GuardedMetrics.of(parts.metrics());
         List<RaftListener> listeners = new ArrayList<>(List.of(errors, parts.listener()));
@@ -258,6 +258,11 @@ public final class HostRuntime {
         CapabilityTable capabilities = new CapabilityTable(self.node());
         CapabilityRecorder recorder = new CapabilityRecorder(capabilities, store, logLoop, clock);
         recorder.load();
+        if (workers.canStall()) {
+            logLoop.execute(() -> plugins.examine(store));
+        } else {
+            plugins.examine(store); // a simulation has one thread
+        }
         attributes =
                 new AttributeExchange(
                         hostLoops.first(), self, parts.attributes(), capabilities, recorder);

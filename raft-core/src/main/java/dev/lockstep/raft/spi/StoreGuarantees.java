@@ -27,7 +27,7 @@ public final class StoreGuarantees {
 
     /**
      * Returns one sentence for each missing guarantee, which names the methods that provide it.
-     * Call it on the log thread, or before the store is in use.
+     * Call it on the log thread.
      */
     public static List<String> missingFrom(LogStore store) {
         List<String> missing = new ArrayList<>();
@@ -71,7 +71,7 @@ public final class StoreGuarantees {
     private static boolean isTrue(BooleanSupplier reachesDefault) {
         try {
             return reachesDefault.getAsBoolean();
-        } catch (RuntimeException | AssertionError e) {
+        } catch (Exception | AssertionError e) {
             return false; // no default throws
         }
     }

@@ -20,9 +20,12 @@ public final class PluginCheck {
     private final NodeId self;
     private final CopyOnWriteArrayList<HostFinding> findings = new CopyOnWriteArrayList<>();
 
-    /** Examines the store, which must not be in use yet. */
-    public PluginCheck(LogStore store) {
-        self = store.identity().node();
+    public PluginCheck(NodeId self) {
+        this.self = self;
+    }
+
+    /** Examines the store. Called on the log thread, to which a store may be confined. */
+    public void examine(LogStore store) {
         List<String> missing = StoreGuarantees.missingFrom(store);
         if (!missing.isEmpty()) {
             report(

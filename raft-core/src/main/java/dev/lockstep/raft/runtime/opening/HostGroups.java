@@ -93,6 +93,9 @@ public final class HostGroups {
     /** The closed groups whose replicas knew of their removal, which their logs may lack. */
     private final Set<GroupId> noLongerMember = new HashSet<>();
 
+    /** The groups that were stored at the start or at their close. The store itself may block. */
+    private final Set<GroupId> stored = new HashSet<>();
+
     private final SharedMachines machines = new SharedMachines();
 
     private final Set<GroupHandle> resetting = ConcurrentHashMap.newKeySet();
@@ -127,6 +130,7 @@ public final class HostGroups {
         this.random = random;
         this.callbacks = callbacks;
         this.store = store;
+        store.replicas().forEach(replica -> stored.add(replica.group()));
         this.writer = writer;
         this.first = first;
         this.logLoop = logLoop;
@@ -300,7 +304,7 @@ public final class HostGroups {
             if (hasServed) {
                 view.participation().addedToServingHost();
                 if (founders.contains(store.identity().node())) {
-                    if (!store.holds(group.key())) { // a stored group counts while it loads
+                    if (!stored.contains(group)) { // a stored group counts while it loads
                         view.mayBeCreated();
                     }
                 } else {
@@ -463,6 +467,7 @@ public final class HostGroups {
             removing.remove(group);
             if (deleted) {
                 noLongerMember.remove(group);
+                stored.remove(group);
             }
         }
         placement.release(group, new CompletableFuture<>());
@@ -523,6 +528,9 @@ public final class HostGroups {
         synchronized (this) {
             open.remove(handle.group().key(), handle);
             machines.closed(handle);
+            if (handle.view().history() != null) {
+                stored.add(handle.group());
+            }
             if (handle.context().removal().isConfirmed()) {
                 noLongerMember.add(handle.group());
             }

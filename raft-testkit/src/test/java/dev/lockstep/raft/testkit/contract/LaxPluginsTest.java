@@ -28,6 +28,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -198,6 +200,25 @@ class LaxPluginsTest {
                     .contains("Transport.Receiver.peerBoots");
             assertThat(strict.findings()).noneMatch(LaxPluginsTest::isOfPlugin);
         }
+    }
+
+    @Test
+    void storeIsExaminedOnTheLogThread() throws IOException {
+        reserve("n1");
+        Set<Thread> callers = ConcurrentHashMap.newKeySet();
+        Intercept watched =
+                (name, args, proceed) -> {
+                    if (name.matches("append|recordedFault|recordedDifference")) {
+                        callers.add(Thread.currentThread());
+                    }
+                    return proceed.call();
+                };
+
+        try (RaftHost host = start("n1", watched, UNCHANGED)) {
+            host.open("g", new Counter()).propose(Payload.EMPTY).join();
+        }
+
+        assertThat(callers).hasSize(1);
     }
 
     private static boolean isOfPlugin(HostFinding finding) {
