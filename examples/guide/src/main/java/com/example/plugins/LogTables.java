@@ -180,18 +180,28 @@ final class LogTables {
         return new WrittenLog(row.hard(), row.base(), terms, row.last());
     }
 
-    RecoveredReplica recover(
-            GroupId group, @Nullable SnapshotMeta snapshot, @Nullable Fault beganAnew)
-            throws IOException {
+    /** Reads the whole log, so that any damage is found, and returns its configurations. */
+    List<Entry> verify(GroupId group) throws IOException {
         Row row = row(group);
+        String beyond = "SELECT 1 FROM entries WHERE grp = ? AND idx > ?";
+        if (!db.query(found -> true, beyond, group, row.last()).isEmpty()) {
+            throw corrupt("the log of group " + group + " continues after its last index");
+        }
         List<Entry> configurations = new ArrayList<>();
-        for (long next = row.base().index() + 1; next <= row.last(); ) { // finds any damage
+        for (long next = row.base().index() + 1; next <= row.last(); ) {
             List<Entry> page = read(group, next, 1 << 20);
             page.stream()
                     .filter(entry -> entry.kind() == EntryKind.CONFIGURATION)
                     .forEach(configurations::add);
             next += page.size();
         }
+        return configurations;
+    }
+
+    RecoveredReplica recover(
+            GroupId group, @Nullable SnapshotMeta snapshot, @Nullable Fault beganAnew)
+            throws IOException {
+        Row row = row(group);
         Fault damage =
                 snapshot != null || row.base().index() == 0
                         ? null
@@ -207,7 +217,7 @@ final class LogTables {
                 written(group).terms(),
                 row.last(),
                 row.millis(),
-                configurations,
+                verify(group),
                 List.of(),
                 damage,
                 beganAnew);
@@ -269,7 +279,7 @@ final class LogTables {
         return crc.getValue();
     }
 
-    private static StorageException corrupt(String message) {
+    static StorageException corrupt(String message) {
         return new StorageException(new Fault(Fault.Code.LOG_CORRUPT, message));
     }
 }

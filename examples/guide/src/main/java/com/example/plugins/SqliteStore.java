@@ -84,13 +84,18 @@ final class SqliteStore implements LogStore {
             if (log.groups().stream().anyMatch(other -> other.key() == group.key())) {
                 throw new IllegalArgumentException(group + " has the key of another group");
             }
-            snapshots.deleteAll(group); // a crash may have interrupted a removal
+            if (wasRemoved) {
+                snapshots.deleteAll(group); // a crash may have interrupted the removal
+            } else if (!snapshots.list(group).isEmpty()) {
+                throw LogTables.corrupt("group " + group + " has snapshots, but its log is lost");
+            }
             log.create(group, Identities.newReplica(identity.node(), asWitness), wasRemoved);
         }
         WrittenLog written = log.written(group);
         SnapshotMeta snapshot = snapshots.latest(group, written.base().index());
         LogPosition at = snapshot == null ? written.base() : snapshot.position();
         if (written.termAt(at.index()) != at.term()) { // a crash has interrupted an installation
+            log.verify(group); // a lost row would look the same
             log.write(new ReplicaWrite(group, null, null, 1, at, List.of()));
         }
         sync();
