@@ -86,6 +86,23 @@ abstract class DurabilityCases extends StorageCases {
     }
 
     @Test
+    void oneSyncCoversEveryGroup() throws Exception {
+        List<GroupId> groups = List.of(GROUP, OTHER);
+        store().replica(OTHER);
+        for (int index = 1; index <= CRASHES; index++) {
+            for (GroupId group : groups) {
+                append(group, Samples.entries(1, index, index));
+            }
+            sync(index);
+            crashAndReopen();
+            for (GroupId group : groups) {
+                assertEquals(
+                        index, store().replica(group).lastIndex(), "a sync must cover every group");
+            }
+        }
+    }
+
+    @Test
     void syncedTruncationsSurvive() throws Exception {
         append(GROUP, Samples.entries(1, 1, CRASHES + 1));
         store().sync();

@@ -25,6 +25,9 @@ import org.junit.jupiter.api.Test;
 
 /** Tests appending, reading, truncation, compaction and their recovery. */
 abstract class LogCases extends StorageCases {
+    /** A restore raises terms to such values. */
+    private static final long LARGE_TERM = 1L << 41;
+
     LogCases(StorageContract contract) {
         super(contract);
     }
@@ -77,10 +80,11 @@ abstract class LogCases extends StorageCases {
 
     @Test
     void voteWithinAStoredTermIsRecovered() throws IOException {
-        HardState entered = new HardState(5, null);
+        HardState entered = new HardState(LARGE_TERM, null);
         HardState voted = entered.withVote(Samples.replica(Samples.N2));
-        HardState promised = voted.withPromise(9);
-        for (HardState next : List.of(entered, voted, promised, promised.withTerm(6))) {
+        HardState promised = voted.withPromise(10_000_000_000L);
+        for (HardState next :
+                List.of(entered, voted, promised, promised.withTerm(LARGE_TERM + 1))) {
             store().append(new ReplicaWrite(GROUP, null, next, 0, List.of()));
             assertEquals(
                     next,
@@ -177,6 +181,30 @@ abstract class LogCases extends StorageCases {
         assertEquals(5, syncAndRecover().lastIndex(), rule);
         checkLog(GROUP, replacement, rule);
         checkAbsent(6);
+    }
+
+    @Test
+    void commandsReplaceATruncatedConfiguration() throws IOException {
+        List<Entry> former = Samples.entriesOfEveryKind();
+        append(GROUP, former);
+        store().sync();
+        List<Entry> commands =
+                former.stream()
+                        .map(
+                                old ->
+                                        new Entry(
+                                                LARGE_TERM,
+                                                old.index(),
+                                                EntryKind.COMMAND,
+                                                old.timestampMillis(),
+                                                Payload.EMPTY))
+                        .toList();
+        store().append(new ReplicaWrite(GROUP, null, VOTED.withTerm(LARGE_TERM), 1, commands));
+        assertEquals(
+                List.of(),
+                syncAndRecover().configurations(),
+                "a replaced configuration must not be recovered");
+        checkLog(GROUP, commands, "terms must have 64 bits");
     }
 
     @Test

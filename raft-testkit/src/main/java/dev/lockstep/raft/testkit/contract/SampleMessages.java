@@ -85,6 +85,7 @@ final class SampleMessages {
     /** Returns the content that hosts work without, as they do with a peer of an older release. */
     static List<Message> optional() {
         List<Message> all = new ArrayList<>(optionalWithoutVariants());
+        all.addAll(droppable());
         StateHash inParts =
                 new StateHash(INDEX, -ID, ID, false, 0, -7, -5, Map.of(-ID, INDEX, TERM, -3L));
         all.add(new StateVerdict(TERM, StateHash.Part.MACHINE, inParts));
@@ -93,7 +94,6 @@ final class SampleMessages {
         }
         for (boolean flag : new boolean[] {false, true}) {
             all.add(new CheckState(ID, INDEX, flag, !flag));
-            all.add(new LogTimeReply(ID, INDEX, flag));
             all.add(
                     new FoundingState(
                             List.of(Samples.N1),
@@ -107,13 +107,21 @@ final class SampleMessages {
         return all;
     }
 
+    /** Returns optional messages without optional fields, which must arrive whole or not at all. */
+    static List<Message> droppable() {
+        return List.of(
+                new CheckState(ID, INDEX, true),
+                new CheckCommands(ID, List.of(Payload.of("a"), Payload.EMPTY)),
+                new RequestLogTime(ID),
+                new LogTimeReply(ID, INDEX, true),
+                new LogTimeReply(ID, INDEX, false),
+                new RequestAttributes(ID, INDEX),
+                new AttributesReply(ID, Map.of("client", "n1:7100", "zone", "a")));
+    }
+
     private static List<Message> optionalWithoutVariants() {
         List<NodeId> founders = List.of(Samples.N1, Samples.N2);
         return List.of(
-                new CheckCommands(ID, List.of(Payload.of("a"), Payload.EMPTY)),
-                new RequestLogTime(ID),
-                new RequestAttributes(ID, INDEX),
-                new AttributesReply(ID, Map.of("client", "n1:7100", "zone", "a")),
                 new FetchSnapshot(INDEX, SNAPSHOT, INDEX + 1, true),
                 new CompressedChunk(SNAPSHOT, INDEX, 2000, Samples.payload(1000)),
                 new ReplicaClosed(),

@@ -146,6 +146,13 @@ public abstract class TransportContract {
         }
     }
 
+    @Test
+    void optionalMessagesArriveWholeOrNotAtAll() throws Exception {
+        Endpoint sender = connectedSender();
+        SampleMessages.droppable().forEach(message -> sender.send(N2, message));
+        hosts().drain(sender, N2, "an unknown message must not block later ones");
+    }
+
     /** Attributes tell a host to wait for another release's verdict on its commands. */
     @Test
     void transportThatCarriesAttributesCarriesTrialDecoding() throws Exception {
@@ -153,7 +160,8 @@ public abstract class TransportContract {
         Envelope request = sender.send(N2, new RequestAttributes(1, 0));
         hosts().drain(sender, N2, DELIVERS);
         Assumptions.assumeTrue(
-                request != null && hosts().checker.isDelivered(request), "attributes are dropped");
+                request != null && hosts().checker.isDelivered(request),
+                "attributes are dropped, so witnesses and shards cannot work");
         hosts().deliver(
                         sender,
                         N2,

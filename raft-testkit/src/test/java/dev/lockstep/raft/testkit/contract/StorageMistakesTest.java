@@ -234,6 +234,27 @@ class StorageMistakesTest {
                                         ? call.proceed()
                                         : append(call, "entries", Samples.entries(2, 4, 10))),
                 of(
+                        "commandsReplaceATruncatedConfiguration",
+                        "replaced configuration",
+                        "replica",
+                        call ->
+                                with(
+                                        call.proceed(),
+                                        "configurations",
+                                        Samples.entriesOfEveryKind())),
+                of(
+                        "commandsReplaceATruncatedConfiguration",
+                        "64 bits",
+                        "read",
+                        call ->
+                                read(
+                                        call,
+                                        entry ->
+                                                with(
+                                                        entry,
+                                                        "term",
+                                                        entry.term() % Integer.MAX_VALUE))),
+                of(
                         "groupsAreIndependent",
                         "only its own group",
                         "append",
@@ -454,6 +475,11 @@ class StorageMistakesTest {
                         "truncation must survive",
                         "append",
                         call -> write(call).entries().isEmpty() ? null : call.proceed()),
+                of(
+                        "oneSyncCoversEveryGroup",
+                        "every group",
+                        "append",
+                        call -> write(call).group().equals(GROUP) ? null : call.proceed()),
                 of("removalsSurvive", "removal must survive", "remove.fsync", call -> null),
                 of(
                         "peerBootsSurvive",

@@ -4,6 +4,7 @@ import static dev.lockstep.raft.testkit.contract.StorageMistakesTest.with;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.message.CheckCommands;
+import dev.lockstep.raft.message.LogTimeReply;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.RequestVote;
 import dev.lockstep.raft.message.SnapshotChunk;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -68,6 +70,17 @@ class TransportMistakesTest {
                                                         ? with(message, "transfer", false)
                                                         : message)),
                 of(
+                        "optionalMessagesArriveWholeOrNotAtAll",
+                        "must arrive unchanged",
+                        "send",
+                        call ->
+                                send(
+                                        call,
+                                        message ->
+                                                message instanceof LogTimeReply
+                                                        ? with(message, "millis", 2L)
+                                                        : message)),
+                of(
                         "optionalContentArrivesUnchanged",
                         "must arrive unchanged",
                         "send",
@@ -82,7 +95,9 @@ class TransportMistakesTest {
                         "messagesArriveAtMostOnceAndInLaneOrder",
                         "at most once",
                         "send",
-                        call -> call.<Boolean>proceed() && call.<Boolean>proceed()),
+                        call ->
+                                call.real().send(call.arg(0), call.arg(1))
+                                        && call.<Boolean>proceed()),
                 of(
                         "messagesArriveAtMostOnceAndInLaneOrder",
                         "must not reuse the arrays",
@@ -267,7 +282,7 @@ class TransportMistakesTest {
                         call -> {
                             while (!call.<Boolean>proceed()
                                     && !Thread.currentThread().isInterrupted()) {
-                                Thread.yield();
+                                LockSupport.parkNanos(1_000_000);
                             }
                             return true;
                         }));
