@@ -342,9 +342,10 @@ final class Database {
             run(
                     () -> {
                         try (WriteBatch mark = new WriteBatch()) {
-                            byte[] number = Payload.of(written + 1).toByteArray();
-                            mark.put(metadata, FLUSH_MARK, number);
+                            // Covers both puts, so that they do not count as a change.
+                            byte[] number = Payload.of(written + 2).toByteArray();
                             mark.put(metadata, COUNTED_MARK, number);
+                            mark.put(metadata, FLUSH_MARK, number);
                             writer.write(mark);
                         }
                     });
