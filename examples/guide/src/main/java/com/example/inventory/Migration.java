@@ -29,7 +29,7 @@ final class Migration {
 
             @Override
             public void close() {
-                files.thenAccept(FileSnapshot::close); // deletes the directory
+                var unused = files.thenAccept(FileSnapshot::close); // deletes the directory
             }
         };
     }

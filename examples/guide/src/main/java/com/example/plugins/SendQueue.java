@@ -20,6 +20,7 @@ final class SendQueue {
             Stream.of(Lane.values()).map(lane -> new ArrayDeque<byte[]>()).toList();
     private final long[] queuedBytes = new long[lanes.size()];
 
+    @SuppressWarnings("EnumOrdinal") // the lanes are declared in order of urgency
     synchronized boolean offer(Envelope envelope) {
         int lane = Lane.of(envelope.message()).ordinal();
         if (queuedBytes[lane] >= LANE_BYTES

@@ -72,7 +72,7 @@ class MigrationTest {
         Thread writer = new Thread(write);
         writer.start();
         while (writer.getState() != Thread.State.WAITING && !write.isDone()) {
-            Thread.yield();
+            Thread.onSpinWait();
         }
         assertThat(write).isNotDone();
 
