@@ -5,9 +5,9 @@ import dev.lockstep.raft.runtime.apply.Wrappers;
 import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.StateMachine;
-import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
-import java.util.List;
+import java.util.Set;
 import org.slf4j.Logger;
 
 /**
@@ -17,7 +17,10 @@ import org.slf4j.Logger;
 final class SharedMachines {
     private static final Logger LOG = Loggers.of(SharedMachines.class);
 
-    private final IdentityHashMap<StateMachine, List<GroupHandle>> users = new IdentityHashMap<>();
+    private final IdentityHashMap<StateMachine, GroupHandle> firstUsers = new IdentityHashMap<>();
+
+    /** The first users whose object has been reported. */
+    private final Set<GroupHandle> reported = new HashSet<>();
 
     /** Warns only at an object's second group, so that a thousand groups log one line. */
     void opened(GroupHandle handle) {
@@ -25,25 +28,21 @@ final class SharedMachines {
         if (machine instanceof WitnessStateMachine) {
             return;
         }
-        List<GroupHandle> groups = users.computeIfAbsent(machine, key -> new ArrayList<>(1));
-        groups.add(handle);
-        if (groups.size() == 2) {
+        GroupHandle first = firstUsers.putIfAbsent(machine, handle);
+        if (first != null && reported.add(first)) {
             LOG.warn(
                     "Groups {} and {} were opened with the same {} object. Unless it has no state,"
                             + " the groups change each other's state, and a restart loses or"
                             + " repeats acknowledged writes. Create a state machine for each group",
-                    groups.get(0).group(),
+                    first.group(),
                     handle.group(),
                     machine.getClass().getName());
         }
     }
 
     void closed(GroupHandle handle) {
-        StateMachine machine = machineOf(handle);
-        List<GroupHandle> groups = users.get(machine);
-        if (groups != null && groups.remove(handle) && groups.isEmpty()) {
-            users.remove(machine);
-        }
+        firstUsers.remove(machineOf(handle), handle);
+        reported.remove(handle);
     }
 
     /** A wrapper keeps no replicated state, so only its innermost delegate counts. */

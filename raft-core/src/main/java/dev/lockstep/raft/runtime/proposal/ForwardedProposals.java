@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.proposal;
 
 import dev.lockstep.raft.model.ReplicaId;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -21,8 +22,8 @@ final class ForwardedProposals {
 
     private final long timeoutNanos;
 
-    /** The attempts that await a reply, by ID. */
-    private Map<Long, Attempt> awaited = new LinkedHashMap<>();
+    /** The attempts that await a reply, by ID. An idle group has no map of its own. */
+    private Map<Long, Attempt> awaited = Collections.emptyMap();
 
     /** Retried proposals, by the IDs of their earlier attempts. Null if there are none. */
     private @Nullable Map<Long, Proposal> earlier;
@@ -79,6 +80,9 @@ final class ForwardedProposals {
 
     void add(ReplicaId leader, Proposal proposal, long nowNanos) {
         Attempt sent = new Attempt(leader, term, proposal);
+        if (awaited.isEmpty()) {
+            awaited = new LinkedHashMap<>();
+        }
         awaited.put(sent.id, sent);
         if (proposal.isRetryable()) {
             int doublings = Math.min(proposal.earlierIds().size(), MAX_DOUBLINGS);
@@ -104,7 +108,7 @@ final class ForwardedProposals {
         }
         awaited.remove(id);
         if (awaited.isEmpty()) {
-            awaited = new LinkedHashMap<>(); // frees the table of a burst
+            awaited = Collections.emptyMap(); // frees the table of a burst
         }
         return sent.proposal;
     }
