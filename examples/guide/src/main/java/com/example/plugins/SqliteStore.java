@@ -99,8 +99,8 @@ final class SqliteStore implements LogStore {
             log.write(new ReplicaWrite(group, null, null, 1, at, List.of()));
         }
         sync();
-        Fault anew = new Fault(Fault.Code.AMNESIA, "the replica of " + group + " was removed");
-        return log.recover(group, snapshot, wasRemoved ? anew : null);
+        Fault lost = new Fault(Fault.Code.AMNESIA, "the replica of " + group + " was removed");
+        return log.recover(group, snapshot, wasRemoved ? lost : null);
     }
 
     @Override

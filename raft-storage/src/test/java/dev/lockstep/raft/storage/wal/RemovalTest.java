@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A group's replica is taken from the log, and nobody who counts on it is deceived.
+ * Removing a group's replica from the log breaks no promise that it has made.
  *
  * <p>Known Raft bugs that these tests guard against:
  *

@@ -176,7 +176,7 @@ class ScheduledCommandTest {
                         .with()
                         .proposalTimeout(Duration.ofMillis(300))
                         .electionTimeout(
-                                Duration.ofSeconds(3)) // so that the isolation deposes nobody
+                                Duration.ofSeconds(3)) // so that the leader outlasts the isolation
                         .heartbeatInterval(Duration.ofMillis(100))
                         .build());
         open(Alarms::new);
