@@ -89,7 +89,7 @@ class MixedPromotionIT {
     @ParameterizedTest
     @FieldSource("NODES")
     void learnerThatNeedsNoComparisonIsPromotedWithoutOne(String node) throws Exception {
-        open("exempt", node, Behavior.PAUSES_IN_APPLY);
+        open("exempt", node, Behavior.PAUSES_IN_HASH);
         learner.change(Action.ADD_VOTER, VOTER);
     }
 
