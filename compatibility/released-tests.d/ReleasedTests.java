@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.platform.engine.FilterResult;
 import org.junit.platform.engine.TestDescriptor;
@@ -72,7 +73,7 @@ final class ReleasedTests implements TestExecutionListener {
 
     private int run(Path root, String exclusionLines) throws Exception {
         List<String> classes = ReleasedApi.classesIn(directory.resolve("target/test-classes"));
-        requireTodaysClasses(root, classes);
+        requireTodaysClasses(root);
         exclusionLines.lines().forEach(exclusions::add);
 
         var request =
@@ -110,7 +111,7 @@ final class ReleasedTests implements TestExecutionListener {
         launcher.execute(plan, this);
         report.printf(
                 "%s: %d classes selected, %d skipped; %d tests passed, %d failed, %d excluded, %d"
-                    + " need former internals; %d s%n",
+                        + " need former internals; %d s%n",
                 module,
                 selected.size(),
                 tests.size() - selected.size(),
@@ -147,11 +148,15 @@ final class ReleasedTests implements TestExecutionListener {
     }
 
     /**
-     * Fails unless every class of Lockstep, other than the tests, can only come from a jar of the
-     * working tree.
+     * Fails unless every class of Lockstep can only come from a jar of the working tree. The
+     * exceptions are the tests, and the fixtures that they share with other modules.
      */
-    private void requireTodaysClasses(Path root, List<String> testClasses) throws IOException {
-        String tests = directory.resolve("target/test-classes").toUri().getPath();
+    private void requireTodaysClasses(Path root) throws IOException {
+        Pattern tests =
+                Pattern.compile(
+                        Pattern.quote(directory.getParent().toUri().getPath())
+                                + "(raft-[a-z-]+/target/test-classes)/.*");
+        List<String> testClasses = new ArrayList<>();
         String jars =
                 "file:"
                         + Pattern.quote(root.toUri().getPath())
@@ -159,7 +164,11 @@ final class ReleasedTests implements TestExecutionListener {
         for (URL source : Collections.list(ClassLoader.getSystemResources("dev/lockstep"))) {
             String path =
                     URLDecoder.decode(source.getPath().replace("+", "%2B"), StandardCharsets.UTF_8);
-            if (!path.startsWith(tests) && !path.matches(jars)) {
+            Matcher ofTests = tests.matcher(path);
+            if (ofTests.matches()) {
+                testClasses.addAll(
+                        ReleasedApi.classesIn(directory.resolveSibling(ofTests.group(1))));
+            } else if (!path.matches(jars)) {
                 throw new IllegalArgumentException(
                         "The class path has classes that are not today's: " + path);
             }
