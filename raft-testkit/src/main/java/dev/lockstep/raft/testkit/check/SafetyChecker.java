@@ -154,18 +154,6 @@ public final class SafetyChecker {
         elections++;
     }
 
-    void syncingAll(NodeId node) {
-        groups.values().forEach(group -> group.syncingAll(node));
-    }
-
-    void syncing(NodeId node) {
-        groups.values().forEach(group -> group.syncing(node));
-    }
-
-    void synced(NodeId node) {
-        groups.values().forEach(group -> group.synced(node));
-    }
-
     void hit(String condition) {
         sometimes.accept(condition);
     }

@@ -17,9 +17,11 @@ import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.StoredReplica;
 import dev.lockstep.raft.testkit.safety.GroupRecord;
 import java.io.IOException;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Checks a log store's writes and recoveries against what it previously wrote and synced. */
@@ -36,12 +38,10 @@ final class WatchedLogStore implements LogStore {
     private boolean appendsMeanwhile;
 
     /**
-     * Whether a recorded fault has kept this process from recovering any replica. The checker then
-     * still holds the previous process's unsynced writes, which a sync does not bring back.
+     * The groups whose replicas this process has recovered. For any other, the checker still holds
+     * the previous process's unsynced writes, which a sync does not bring back.
      */
-    private boolean isHaltedAtOpen;
-
-    private boolean hasRecovered;
+    private final Set<GroupRecord> recovered = new LinkedHashSet<>();
 
     WatchedLogStore(SafetyChecker checker, NodeId node, LogStore store) {
         this.checker = checker;
@@ -61,11 +61,11 @@ final class WatchedLogStore implements LogStore {
 
     @Override
     public RecoveredReplica replica(GroupId group, boolean asWitness) throws IOException {
-        RecoveredReplica recovered = store.replica(group, asWitness);
-        hasRecovered = true;
-        isHaltedAtOpen = false;
-        checker.breachIfAny(checker.group(group).recovered(node, recovered));
-        return recovered;
+        RecoveredReplica replica = store.replica(group, asWitness);
+        GroupRecord record = checker.group(group);
+        recovered.add(record);
+        checker.breachIfAny(record.recovered(node, replica));
+        return replica;
     }
 
     @Override
@@ -130,21 +130,17 @@ final class WatchedLogStore implements LogStore {
 
     @Override
     public void sync() throws IOException {
-        checker.syncingAll(node);
+        recovered.forEach(group -> group.syncingAll(node));
         store.sync();
         synced();
     }
 
     @Override
     public void sync(Appending meanwhile) throws IOException {
-        if (isHaltedAtOpen) {
-            store.sync(meanwhile);
-            return;
-        }
-        checker.syncingAll(node);
+        recovered.forEach(group -> group.syncingAll(node));
         store.sync(
                 () -> {
-                    checker.syncing(node);
+                    recovered.forEach(group -> group.syncing(node));
                     appendsMeanwhile = true;
                     meanwhile.append();
                     appendsMeanwhile = false;
@@ -159,7 +155,7 @@ final class WatchedLogStore implements LogStore {
     }
 
     private void synced() {
-        checker.synced(node);
+        recovered.forEach(group -> group.synced(node));
         if (votes && store.diskFull() != null) {
             checker.hit("full disk: a vote is written");
         }
@@ -180,9 +176,7 @@ final class WatchedLogStore implements LogStore {
 
     @Override
     public @Nullable Fault recordedFault(GroupId group) {
-        Fault fault = store.recordedFault(group);
-        isHaltedAtOpen |= fault != null && !hasRecovered;
-        return fault;
+        return store.recordedFault(group);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.testkit.check;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.ClusterId;
@@ -99,6 +100,19 @@ class WatchedLogStoreTest {
         one.append(entries(0, entry(1, 3)));
         restart(N1, found(HardState.INITIAL, 2));
         breach(() -> restart(N1, found(HardState.INITIAL, 1)), "recovered nothing");
+    }
+
+    /** A host syncs before it removes a replica that it has not opened, for example. */
+    @Test
+    void syncBeforeRecoveryDoesNotCoverWritesOfPreviousProcess() throws IOException {
+        one.append(entries(0, entry(1, 1)));
+        LogStore next =
+                checker.watch(N1, (cluster, self) -> new AnyStore(fresh(N1)))
+                        .open(new ClusterId("c"), N1);
+        next.sync();
+        next.sync(() -> {});
+
+        assertThat(next.replica(GROUP).lastIndex()).isZero();
     }
 
     @Test
