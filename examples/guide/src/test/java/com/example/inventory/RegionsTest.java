@@ -70,9 +70,9 @@ class RegionsTest {
     }
 
     /** Each start registers new ports, so no host can rely on an address that it has seen. */
-    private void startAll() throws IOException {
+    private void start(List<String> nodes) throws IOException {
         TlsOptions tls = TlsOptions.pkcs12(root.resolve("keys.p12"), "secret".toCharArray());
-        for (String node : NODES) {
+        for (String node : nodes) {
             try (var free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
                 NodeId id = NodeId.of(node);
                 registry.put(id, new PeerAddress(id, "127.0.0.1", free.getLocalPort()));
@@ -107,7 +107,7 @@ class RegionsTest {
     @Test
     void groupsAreCreatedImportedMovedAndReopened() throws Exception {
         createCertificate();
-        startAll();
+        start(NODES);
         Stream.of("n1", "n2", "n3")
                 .map(
                         node ->
@@ -128,11 +128,12 @@ class RegionsTest {
         Regions.move(hosts.get("n4").group("north"), "n2", "n5").join();
         on("n5", "north").propose(new Stock.Add("tea", 1)).join();
         stopAll();
-        startAll();
 
-        // None of the first hosts of the north opens it, so its members must dial each other.
+        // None of the first hosts of the north runs yet, so its members must dial each other.
+        start(List.of("n4", "n5"));
         Stream.of("n4", "n5").forEach(node -> open(node, "north"));
         assertStock("north", 1_002, "n4", "n5");
+        start(List.of("n1", "n2", "n3"));
         open("n3", "north");
         Stream.of("n3", "n4", "n5").forEach(node -> open(node, "south"));
         assertStock("north", 1_002, "n3");

@@ -200,6 +200,7 @@ class DeletedRowsTest {
 
     @Test
     void repeatedScansOverScatteredDeletionsRemoveThem() throws IOException {
+        RocksLibrary.load();
         Database database = new Database(root, RocksSettings.defaults(), true);
         try {
             Batch batch = new Batch(database, RocksSettings.defaults());
@@ -209,6 +210,9 @@ class DeletedRowsTest {
                     batch.replace(QUEUE.encodeKey(id), 0, isGone ? null : new byte[1]);
                 }
                 batch.commit(List.of());
+                if (!deletes) {
+                    database.sync(); // otherwise a flush alone would remove the deletions
+                }
             }
             assertThat(database.bufferedDeletions()).isEqualTo(18_000);
 

@@ -235,12 +235,13 @@ class VoterSwapSimulationTest {
         restoreMillis = 3_000;
         MembershipChange change = swap("n2", "n3").build();
         pass(1_000);
-        cluster.isolate("n2", "n3");
+        List.of("n2", "n3").forEach(cluster::kill); // the leader sees their connections close
         pass(200);
 
         var call = request("n1", change);
         pass(100);
-        cluster.heal();
+        restoreMillis = 0;
+        List.of("n2", "n3").forEach(cluster::start);
 
         assertThat(names(call.join().membership().voters())).containsExactly("n1", "n4", "n5");
         assertThat(fewestVoters).isEqualTo(3);
