@@ -35,7 +35,7 @@ class CoordinationPanelTest {
     void panelShowsLocksWatchesKeysAndRevokesALease() throws IOException {
         Optional<Path> browser = BrowserTab.findBrowser();
         assumeTrue(
-                browser.isPresent() || System.getenv("LOCKSTEP_REQUIRE_BROWSER") != null,
+                browser.isPresent() || System.getenv("REQUIRE_BROWSER") != null,
                 "install Chromium or set CHROME_BIN");
         AdminServer admin = AdminServer.builder().token(TOKEN).build();
         try (BrowserTab tab = new BrowserTab(browser.orElseThrow(), directory);

@@ -60,9 +60,9 @@ class DashboardBrowserTest {
     void start() throws IOException {
         Optional<Path> browser = BrowserTab.findBrowser();
         assumeTrue(
-                browser.isPresent() || System.getenv("LOCKSTEP_REQUIRE_BROWSER") != null,
+                browser.isPresent() || System.getenv("REQUIRE_BROWSER") != null,
                 "install Chromium or set CHROME_BIN");
-        assertThat(browser).as("Chromium, which LOCKSTEP_REQUIRE_BROWSER requires").isPresent();
+        assertThat(browser).as("Chromium, which REQUIRE_BROWSER requires").isPresent();
         tab = new BrowserTab(browser.orElseThrow(), directory);
         String peers = String.join(",", ports.next("n1"), ports.next("n2"), ports.next("n3"));
         ports.letHostsListen();

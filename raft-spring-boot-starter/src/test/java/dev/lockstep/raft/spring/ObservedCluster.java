@@ -152,7 +152,7 @@ final class ObservedCluster implements AutoCloseable {
                         .filter(Files::isExecutable)
                         .findFirst();
         if (browser.isEmpty()) {
-            assertThat(System.getenv("LOCKSTEP_REQUIRE_BROWSER")).as("requires Chromium").isNull();
+            assertThat(System.getenv("REQUIRE_BROWSER")).as("requires Chromium").isNull();
             return Optional.empty();
         }
         Path page = directory.resolve("page.html");

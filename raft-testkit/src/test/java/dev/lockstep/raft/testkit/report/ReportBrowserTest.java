@@ -52,12 +52,12 @@ class ReportBrowserTest {
     @Test
     void reportsAreSmallAndLegible(@TempDir Path directory) throws Exception {
         Optional<Path> browser = Chromium.find();
-        if (browser.isEmpty() && System.getenv("LOCKSTEP_REQUIRE_BROWSER") == null) {
+        if (browser.isEmpty() && System.getenv("REQUIRE_BROWSER") == null) {
             System.out.println(
                     "Skipping the report's browser test: install Chromium or set CHROME_BIN");
             Assumptions.abort("no browser");
         }
-        assertThat(browser).as("Chromium, which LOCKSTEP_REQUIRE_BROWSER requires").isPresent();
+        assertThat(browser).as("Chromium, which REQUIRE_BROWSER requires").isPresent();
         Map<String, String> reports =
                 Map.of(
                         "hour",
