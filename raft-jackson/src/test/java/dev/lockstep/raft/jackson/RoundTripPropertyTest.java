@@ -51,11 +51,10 @@ class RoundTripPropertyTest {
         for (Codec<T> codec : List.of(JsonCodecs.of(type), codecs.results())) {
             assertThat(codec.decode(codec.encode(value))).isEqualTo(value);
         }
-        assertThat(
-                        new RequestLimitsTest.Store<>(
-                                        codecs.commands(), codecs.commands().encode(value))
-                                .loaded)
+        Payload stored = codecs.commands().encode(value);
+        assertThat(new RequestLimitsTest.Store<>(codecs.commands(), stored).loaded)
                 .isEqualTo(value);
+        assertThat(StateHolder.of(value).restart().state()).isEqualTo(value);
     }
 
     private static long oneOf(Random random, long... options) {
