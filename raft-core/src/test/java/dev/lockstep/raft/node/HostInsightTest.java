@@ -353,7 +353,7 @@ class HostInsightTest {
                         });
         new Thread(closing).start();
 
-        await().until(() -> !host.health().isReady());
+        await().until(() -> host.health().notReady().contains("this host is closing"));
         assertThat(host.health())
                 .isEqualTo(new HostHealth(List.of(), List.of("this host is closing")));
         assertThat(host.groups()).extracting(RaftGroup::id).containsExactly(group.id());
