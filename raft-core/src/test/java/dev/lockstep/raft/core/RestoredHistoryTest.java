@@ -174,9 +174,12 @@ class RestoredHistoryTest {
 
         later.start();
         world.connectAll();
-        world.settle();
-        world.settle();
+        // Its writes are lost, so it must not go on while the successor waits for n3.
+        world.run(50);
 
+        assertThat(lost.core().role()).isEqualTo(Role.HALTED);
+        world.settle();
+        world.settle();
         assertThat(world.leaders()).containsExactly(later);
     }
 

@@ -229,6 +229,10 @@ public final class HistoryGuard {
                 && configurations.membership().equals(held.initial());
     }
 
+    private boolean mayHaveServed() {
+        return terms.hardState().vote() != null; // a restore stores no vote
+    }
+
     private Commands knownCommands() {
         if (isTentative()) {
             return Commands.POSSIBLE;
@@ -278,6 +282,9 @@ public final class HistoryGuard {
         if (decide(conflict)) {
             return true;
         }
+        if (isTentative() && mayHaveServed() && !supersededMembers().isEmpty()) {
+            awaitedHosts = null; // the predecessor accepts writes until this replica leads
+        }
         // An announcement gets no reply otherwise.
         if (theirs.answer() && (isNew || !claimed.equals(supersededMembers()))) {
             outbox.sendDurably(from, state(true));
@@ -325,9 +332,8 @@ public final class HistoryGuard {
         boolean knowsLeader = knownLeader.replica() != null;
         // A tentative leader counts only against a restore from its own backup.
         boolean hasLeader = knowsLeader && (!isTentative() || known.hasOnlyTwins());
-        boolean mayHaveServed = terms.hardState().vote() != null; // a restore stores no vote
         List<NodeId> servingTwins =
-                isTentative() ? known.servingTwins(held, mayHaveServed) : List.of();
+                isTentative() ? known.servingTwins(held, mayHaveServed()) : List.of();
         boolean halts =
                 !servingTwins.isEmpty()
                         || known.mustHalt(held, configurations.membership(), own, hasLeader);
