@@ -63,8 +63,9 @@ public final class StoreGuarantees {
         try {
             return store.getClass().getMethod(method, GroupId.class, record).getDeclaringClass()
                     == LogStore.class;
-        } catch (NoSuchMethodException e) {
-            return false; // a native image without reflection
+        } catch (NoSuchMethodException | LinkageError e) {
+            // A native image lacks reflection, or another method names an absent optional class.
+            return false;
         }
     }
 

@@ -1,8 +1,15 @@
 package dev.lockstep.raft.spi;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.RecoveredReplica;
+import dev.lockstep.raft.model.WrittenLog;
+import java.io.InputStream;
+import java.lang.invoke.MethodHandles;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -53,6 +60,72 @@ class StoreGuaranteesTest {
 
         assertThat(store.recordedFault(GroupId.of("lockstep.probe"))).isNull();
         assertThat(store.recordedDifference(GroupId.of("lockstep.probe"))).isEmpty();
+    }
+
+    static final class WithMetrics implements LogStore {
+        interface Registry {}
+
+        public void bindTo(Registry registry) {}
+
+        @Override
+        public HostIdentity identity() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public RecoveredReplica replica(GroupId group, boolean asWitness) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public List<StoredReplica> replicas() {
+            return List.of();
+        }
+
+        @Override
+        public void remove(GroupId group) {}
+
+        @Override
+        public void append(ReplicaWrite write) {}
+
+        @Override
+        public void sync() {}
+
+        @Override
+        public List<Entry> read(GroupId group, long from, int maxBytes) {
+            return List.of();
+        }
+
+        @Override
+        public WrittenLog written(GroupId group) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public SnapshotStore snapshots() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    @Test
+    void storeWhoseOptionalLibraryIsAbsentIsExamined() throws Exception {
+        byte[] renamed; // so that its Registry does not exist
+        try (InputStream in =
+                getClass().getResourceAsStream("StoreGuaranteesTest$WithMetrics.class")) {
+            String original = new String(in.readAllBytes(), ISO_8859_1);
+            renamed = original.replace("WithMetrics", "LackMetrics").getBytes(ISO_8859_1);
+        }
+        Class<?> type = MethodHandles.lookup().defineClass(renamed);
+        assertThatThrownBy(type::getMethods).isInstanceOf(NoClassDefFoundError.class);
+
+        assertThat(
+                        StoreGuarantees.missingFrom(
+                                (LogStore) type.getDeclaredConstructor().newInstance()))
+                .isEqualTo(StoreGuarantees.missingFrom(new WithMetrics()))
+                .hasSize(3);
     }
 
     /** A new default that costs safety belongs in StoreGuarantees, and any other in this list. */
