@@ -11,6 +11,7 @@ import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import java.io.ByteArrayOutputStream;
@@ -18,7 +19,10 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 
 /** A host refuses the requests that are costly, and that versions before 0.7 cannot decode. */
@@ -162,7 +166,7 @@ class RequestLimitsTest {
     }
 
     /** Loads its data before a host knows it. */
-    static final class Store<T> implements StateMachine {
+    static class Store<T> implements StateMachine {
         final T loaded;
         private final Codec<T> codec;
         private final Payload stored;
@@ -171,6 +175,10 @@ class RequestLimitsTest {
             this.codec = codec;
             this.stored = stored;
             loaded = codec.decode(stored);
+        }
+
+        static <T> Store<T> load(Codec<T> codec, Payload stored) {
+            return new Store<>(codec, codec.encode(codec.decode(stored)));
         }
 
         static <T> T parseRequest(Codec<T> codec, Payload body) {
@@ -202,11 +210,50 @@ class RequestLimitsTest {
         Payload stored = pay("1".repeat(1001), 2);
         var written = new ByteArrayOutputStream();
 
-        new Store<>(commands, stored).snapshot().writeTo(new DataOutputStream(written));
+        Store.load(commands, stored).snapshot().writeTo(new DataOutputStream(written));
 
         assertThat(Payload.wrap(written.toByteArray())).isEqualTo(stored);
         assertThatThrownBy(() -> Store.parseRequest(commands, stored))
                 .hasMessageContaining("cannot decode");
+    }
+
+    private record FrozenRow(Codec<Pay> codec, Payload row, List<Integer> precisions) {
+        long hash() {
+            precisions.add(codec.decode(row).amount().precision());
+            return 1;
+        }
+    }
+
+    @Test
+    void capturedStateIsHashedWithTheCommandCodec() {
+        Codec<Pay> commands = JsonCodecs.of(Pay.class, Pay.class, Pay.class).commands();
+        FrozenRow frozen = new FrozenRow(commands, pay("1".repeat(1001), 2), new ArrayList<>());
+        class Hashed extends Store<Pay> implements StateHasher {
+            Hashed() {
+                super(commands, frozen.row());
+            }
+
+            @Override
+            public StateHasher stateHasher() {
+                return this;
+            }
+
+            @Override
+            public long scheme() {
+                return 1;
+            }
+
+            @Override
+            public LongSupplier capture() {
+                return frozen::hash;
+            }
+        }
+        try (RaftCluster cluster = RaftCluster.simulated(3, 1)) {
+            cluster.open("g", Hashed::new).onLeader().propose(Payload.EMPTY).join();
+            cluster.pass(Duration.ofMinutes(1));
+
+            assertThat(frozen.precisions()).containsOnly(1001);
+        }
     }
 
     @Test
