@@ -123,7 +123,7 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
     }
 
     /** Sets every limit, since an application can change Jackson's defaults for the whole JVM. */
-    private static JsonFactory factory(int maxDepth, int maxDigits, int maxNameBytes) {
+    static JsonFactory factory(int maxDepth, int maxDigits, int maxNameBytes) {
         return new JsonFactoryBuilder()
                 .disable(StreamReadFeature.AUTO_CLOSE_SOURCE)
                 .disable(StreamWriteFeature.AUTO_CLOSE_TARGET)
@@ -164,7 +164,7 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
         try {
             return UntrustedInput.decode(() -> parse(payload));
         } catch (IllegalArgumentException refused) {
-            if (StateMachineCalls.isCurrent()) {
+            if (StateMachineCalls.isCurrent() || LongFractions.isAffordable(payload)) {
                 return parse(payload); // stored data must stay readable
             }
             throw refused;

@@ -21,7 +21,10 @@ import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 
@@ -165,6 +168,42 @@ class RequestLimitsTest {
         }
     }
 
+    @Test
+    void applicationReadsBalancesThatWereNeverRounded() {
+        Codec<Pay> commands = JsonCodecs.of(Pay.class, Pay.class, Pay.class).commands();
+        BigDecimal interest = new BigDecimal("1.000137").pow(3650);
+        for (BigDecimal balance :
+                List.of(
+                        interest,
+                        interest.negate().scaleByPowerOfTen(999),
+                        interest.multiply(BigDecimal.ZERO),
+                        new BigDecimal("1.5E-99999"))) {
+            Pay pay = new Pay(balance, List.of());
+
+            assertThat(commands.decode(commands.encode(pay))).isEqualTo(pay);
+        }
+    }
+
+    @Test
+    void applicationRefusesFractionsThatAreCostlyAloneOrTogether() {
+        Codec<Pay> commands = JsonCodecs.of(Pay.class, Pay.class, Pay.class).commands();
+        Pay half = new Pay(new BigDecimal("1E-71000"), List.of());
+        for (Payload beyond :
+                List.of(
+                        pay("1E-100001", 2),
+                        pay("1E-2147483647", 2),
+                        pay("1E+1001", 2),
+                        pay("1".repeat(1001) + "." + "1".repeat(1001), 2),
+                        JSON.encode(new Pay(half.amount(), List.of(half))),
+                        Payload.of(pay("7", 2).asString().replace("7", "1E+99999999999")),
+                        Payload.of(
+                                pay("7", 2).asString().replace("7", "1." + "7".repeat(200_000))))) {
+            assertThatThrownBy(() -> commands.decode(beyond))
+                    .isInstanceOf(IllegalArgumentException.class)
+                    .hasMessageContaining("cannot decode");
+        }
+    }
+
     /** Loads its data before a host knows it. */
     static class Store<T> implements StateMachine {
         final T loaded;
@@ -258,8 +297,19 @@ class RequestLimitsTest {
 
     @Test
     void commandCodecReadsAllThatASnapshotHolds() {
+        assertRestored(pay("1".repeat(1001), 2), Runnable::run);
+    }
+
+    @Test
+    void restoreReadsLongFractionsInAThreadPool() {
+        Pay account = new Pay(new BigDecimal("1.000136986301").pow(90), List.of());
+        assertRestored(
+                JSON.encode(new Pay(BigDecimal.ONE, Collections.nCopies(200, account))),
+                task -> new Thread(task).start());
+    }
+
+    private static void assertRestored(Payload stored, Executor decoder) {
         Codec<Pay> commands = JsonCodecs.of(Pay.class, Pay.class, Pay.class).commands();
-        Payload stored = pay("1".repeat(1001), 2);
         class Holder implements StateMachine {
             private Payload restored = Payload.EMPTY;
 
@@ -280,7 +330,11 @@ class RequestLimitsTest {
 
             @Override
             public void restore(DataInputStream in) throws IOException {
-                restored = commands.encode(commands.decode(Payload.wrap(in.readAllBytes())));
+                restored =
+                        CompletableFuture.completedFuture(Payload.wrap(in.readAllBytes()))
+                                .thenApplyAsync(commands::decode, decoder)
+                                .thenApply(commands::encode)
+                                .join();
             }
         }
         try (RaftCluster cluster = RaftCluster.simulated(1, 1)) {
