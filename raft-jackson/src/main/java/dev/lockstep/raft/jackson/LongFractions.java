@@ -17,7 +17,10 @@ final class LongFractions {
     /** On JDK 17, parsing and rounding this many digits takes 0.3 s, and ten times as many 26 s. */
     private static final int MAX_DIGITS = 100_000;
 
-    /** That time is quadratic. All fractions of a document may cost as much as the longest one. */
+    /**
+     * That time is quadratic. Every number of a document counts as long as the longest, because a
+     * sum or a comparison extends it to that length.
+     */
     private static final long MAX_COST = (long) MAX_DIGITS * MAX_DIGITS;
 
     private static final JsonFactory FACTORY =
@@ -30,20 +33,20 @@ final class LongFractions {
 
     /** Returns whether a document is JSON whose numbers are cheap to use. Converts none of them. */
     static boolean isAffordable(Payload document) {
-        long cost = 0;
+        long numbers = 0;
+        long longest = 0;
         try (JsonParser in = FACTORY.createParser(document.toByteArray())) {
             while (in.nextToken() != null) {
                 if (in.currentToken().isNumeric()) {
                     Digits digits = Digits.of(in.getText());
-                    if (digits.afterPoint() > JsonFormat.MAX_REQUEST_DIGITS) {
-                        cost += digits.afterPoint() * digits.afterPoint();
-                    }
-                    if (digits.beforePoint() > JsonFormat.MAX_REQUEST_DIGITS || cost > MAX_COST) {
+                    if (digits.beforePoint() > JsonFormat.MAX_REQUEST_DIGITS) {
                         return false;
                     }
+                    numbers++;
+                    longest = Math.max(longest, digits.afterPoint());
                 }
             }
-            return true;
+            return numbers == 0 || longest * longest <= MAX_COST / numbers;
         } catch (IOException | NumberFormatException malformed) {
             return false;
         }

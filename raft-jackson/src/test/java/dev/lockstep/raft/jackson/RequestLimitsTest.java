@@ -187,14 +187,14 @@ class RequestLimitsTest {
     @Test
     void applicationRefusesFractionsThatAreCostlyAloneOrTogether() {
         Codec<Pay> commands = JsonCodecs.of(Pay.class, Pay.class, Pay.class).commands();
-        Pay half = new Pay(new BigDecimal("1E-71000"), List.of());
+        Pay one = new Pay(BigDecimal.ONE, List.of());
         for (Payload beyond :
                 List.of(
                         pay("1E-100001", 2),
                         pay("1E-2147483647", 2),
                         pay("1E+1001", 2),
                         pay("1".repeat(1001) + "." + "1".repeat(1001), 2),
-                        JSON.encode(new Pay(half.amount(), List.of(half))),
+                        JSON.encode(new Pay(new BigDecimal("1E-71000"), List.of(one))),
                         Payload.of(pay("7", 2).asString().replace("7", "1E+99999999999")),
                         Payload.of(
                                 pay("7", 2).asString().replace("7", "1." + "7".repeat(200_000))))) {
