@@ -178,6 +178,7 @@ class RestoredHistoryTest {
         world.run(50);
 
         assertThat(lost.core().role()).isEqualTo(Role.HALTED);
+        assertThat(world.leaders()).as("n3 may hold the original group").isEmpty();
         world.settle();
         world.settle();
         assertThat(world.leaders()).containsExactly(later);

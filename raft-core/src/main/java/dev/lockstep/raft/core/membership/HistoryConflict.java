@@ -115,8 +115,13 @@ final class HistoryConflict {
         return twinsThat(each -> hasLeader(each) && !(mayHaveServed && precedes(each, held)));
     }
 
-    boolean hasOnlyTwins() {
-        return twinsThat(each -> true).size() == reports.size();
+    /**
+     * A successor that yields to a serving twin does so in silence. One that responds has served
+     * before, or runs 0.7, and will lead without the writes that this replica accepts until then.
+     */
+    boolean hasOnlyTwinsThatMayYield(Founding held) {
+        return twinsThat(each -> !(succeeds(each, held) && each.state().answer())).size()
+                == reports.size();
     }
 
     private List<NodeId> twinsThat(Predicate<Report> condition) {
@@ -126,6 +131,10 @@ final class HistoryConflict {
                 .filter(condition)
                 .map(each -> each.from().node())
                 .toList();
+    }
+
+    private static boolean succeeds(Report report, Founding held) {
+        return Lineage.succeeds(report.founding().uuid(), held.uuid());
     }
 
     private static boolean precedes(Report report, Founding held) {

@@ -229,10 +229,6 @@ public final class HistoryGuard {
                 && configurations.membership().equals(held.initial());
     }
 
-    private boolean mayHaveServed() {
-        return terms.hardState().vote() != null; // a restore stores no vote
-    }
-
     private Commands knownCommands() {
         if (isTentative()) {
             return Commands.POSSIBLE;
@@ -282,9 +278,6 @@ public final class HistoryGuard {
         if (decide(conflict)) {
             return true;
         }
-        if (isTentative() && mayHaveServed() && !supersededMembers().isEmpty()) {
-            awaitedHosts = null; // the predecessor accepts writes until this replica leads
-        }
         // An announcement gets no reply otherwise.
         if (theirs.answer() && (isNew || !claimed.equals(supersededMembers()))) {
             outbox.sendDurably(from, state(true));
@@ -330,10 +323,11 @@ public final class HistoryGuard {
         }
         Commands own = knownCommands();
         boolean knowsLeader = knownLeader.replica() != null;
-        // A tentative leader counts only against a restore from its own backup.
-        boolean hasLeader = knowsLeader && (!isTentative() || known.hasOnlyTwins());
+        // A tentative leader counts only against a restore from its own backup that may yet halt.
+        boolean hasLeader = knowsLeader && (!isTentative() || known.hasOnlyTwinsThatMayYield(held));
+        boolean mayHaveServed = terms.hardState().vote() != null; // a restore stores no vote
         List<NodeId> servingTwins =
-                isTentative() ? known.servingTwins(held, mayHaveServed()) : List.of();
+                isTentative() ? known.servingTwins(held, mayHaveServed) : List.of();
         boolean halts =
                 !servingTwins.isEmpty()
                         || known.mustHalt(held, configurations.membership(), own, hasLeader);
@@ -344,7 +338,10 @@ public final class HistoryGuard {
                             : isTentative() && !supersededMembers().isEmpty()
                                     ? mistakenRestore()
                                     : known.fault(held, own, hasLeader));
-            known.replicas().forEach(other -> outbox.sendAfterHalt(other, state(true)));
+            // A serving twin would take a response for a refusal to yield.
+            known.replicas().stream()
+                    .filter(other -> !servingTwins.contains(other.node()))
+                    .forEach(other -> outbox.sendAfterHalt(other, state(true)));
         }
         if (own != Commands.SOME && known.mayHaveCommands(held)) {
             tellMembers(halts);
