@@ -1,7 +1,9 @@
 package dev.lockstep.raft.jackson;
 
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
+import dev.lockstep.raft.runtime.request.UntrustedInput;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -18,7 +20,8 @@ import java.util.List;
  * <p>Decoding calls each record's canonical constructor, also when the log is replayed, so it must
  * accept forever what it once accepted. Validate commands in {@link
  * JsonStateMachine#validateProposed} instead. An unknown type, component or constant is an error.
- * The codecs are thread-safe, and report failures as {@link IllegalArgumentException}.
+ * The codecs are thread-safe, and report failures as {@link IllegalArgumentException}. Parse a
+ * caller's input with {@link #decodeUntrusted}.
  */
 public final class JsonCodecs {
     private JsonCodecs() {}
@@ -44,8 +47,8 @@ public final class JsonCodecs {
     public static <C, Q, R> Codecs<C, Q, R> of(
             Class<C> commands, Class<Q> queries, Class<R> results, ValueType<?>... valueTypes) {
         return new Codecs<>(
-                JsonFormat.ofRequests(commands, List.of(valueTypes)),
-                JsonFormat.ofRequests(queries, List.of(valueTypes)),
+                of(commands, valueTypes),
+                of(queries, valueTypes),
                 new JsonFormat<>(results, Purpose.RESULT, List.of(valueTypes)));
     }
 
@@ -66,6 +69,19 @@ public final class JsonCodecs {
      */
     public static <T> Codec<T> of(Class<T> type, ValueType<?>... valueTypes) {
         return new JsonFormat<>(type, Purpose.REQUEST, List.of(valueTypes));
+    }
+
+    /**
+     * Decodes a caller's input within the limits that a host applies to requests. {@link
+     * Codec#decode} cannot apply them in an application, because it must read all stored data.
+     *
+     * @param codec a codec of this class other than one for results, or a wrapper that calls it on
+     *     the same thread
+     * @throws IllegalArgumentException if the input is malformed, nests more than 100 levels deep,
+     *     or has a number with more than 1,000 digits or a scale beyond ±1,000
+     */
+    public static <T> T decodeUntrusted(Codec<T> codec, Payload input) {
+        return UntrustedInput.decode(() -> codec.decode(input));
     }
 
     /** Returns the value types of those codecs that this class created. */

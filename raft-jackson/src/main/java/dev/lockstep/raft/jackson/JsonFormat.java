@@ -11,7 +11,6 @@ import com.fasterxml.jackson.core.StreamWriteConstraints;
 import com.fasterxml.jackson.core.StreamWriteFeature;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
-import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.DescribedFormat;
 import dev.lockstep.raft.spi.FormatChange;
@@ -47,7 +46,6 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
 
     private final Class<T> type;
     private final Purpose purpose;
-    private final boolean isForRequests;
     private final Shape shape;
     private volatile @Nullable Object initial;
 
@@ -61,21 +59,10 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
     }
 
     JsonFormat(Class<T> type, Purpose purpose, List<ValueType<?>> valueTypes) {
-        this(type, purpose, valueTypes, false);
-    }
-
-    private JsonFormat(
-            Class<T> type, Purpose purpose, List<ValueType<?>> valueTypes, boolean isForRequests) {
-        this.isForRequests = isForRequests;
         this.valueTypes = valueTypes;
         this.type = Objects.requireNonNull(type, "type");
         this.purpose = purpose;
         this.shape = Shapes.root(type, purpose, valueTypes);
-    }
-
-    /** Creates a format of commands or queries, whose limits also apply outside a host. */
-    static <T> JsonFormat<T> ofRequests(Class<T> type, List<ValueType<?>> valueTypes) {
-        return new JsonFormat<>(type, Purpose.REQUEST, valueTypes, true);
     }
 
     @Override
@@ -123,7 +110,7 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
     }
 
     /** Sets every limit, since an application can change Jackson's defaults for the whole JVM. */
-    static JsonFactory factory(int maxDepth, int maxDigits, int maxNameBytes) {
+    private static JsonFactory factory(int maxDepth, int maxDigits, int maxNameBytes) {
         return new JsonFactoryBuilder()
                 .disable(StreamReadFeature.AUTO_CLOSE_SOURCE)
                 .disable(StreamWriteFeature.AUTO_CLOSE_TARGET)
@@ -157,22 +144,8 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
     }
 
     @Override
-    public T decode(Payload payload) {
-        if (!isForRequests || UntrustedInput.isCurrent()) {
-            return parse(payload);
-        }
-        try {
-            return UntrustedInput.decode(() -> parse(payload));
-        } catch (IllegalArgumentException refused) {
-            if (StateMachineCalls.isCurrent() || LongFractions.isAffordable(payload)) {
-                return parse(payload); // stored data must stay readable
-            }
-            throw refused;
-        }
-    }
-
     @SuppressWarnings("unchecked") // the shape is that of T
-    private T parse(Payload payload) {
+    public T decode(Payload payload) {
         Object plain = purpose == Purpose.STATE ? null : PlainReader.read(shape, payload);
         if (plain != null) {
             return (T) plain;

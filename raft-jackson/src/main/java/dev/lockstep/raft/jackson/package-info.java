@@ -3,7 +3,7 @@
  *
  * API                 JsonStateMachine, JsonCodecs, ValueType
  * Types               Shapes, *Shape, StoredNames, JacksonAnnotations, Uris, Zones
- * Encoding            JsonFormat, Plain*, Purpose, LongFractions, StateMachineCalls
+ * Encoding            JsonFormat, Plain*, Purpose
  * Collections         Order, UndeclaredOrder, LazilyOrdered, CanonicalMap, SortedChunks,
  *                     KeyEquality
  * Snapshots           JsonState, Capture*, Layout, ArrayStore, Rebuilder, StandIns, StateAudit

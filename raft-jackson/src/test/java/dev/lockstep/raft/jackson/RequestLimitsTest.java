@@ -11,21 +11,14 @@ import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.SnapshotSource;
-import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.math.BigDecimal;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 
 /** A host refuses the requests that are costly, and that versions before 0.7 cannot decode. */
@@ -157,155 +150,36 @@ class RequestLimitsTest {
     }
 
     @Test
-    void commandAndQueryCodecsHaveTheLimitsInAnApplication() {
+    void applicationAppliesTheLimitsToItsOwnInputOnRequest() {
         Codecs<Pay, Pay, Pay> codecs = JsonCodecs.of(Pay.class, Pay.class, Pay.class);
-        for (Payload beyond : List.of(pay("1E+99999999", 2), pay("1".repeat(1001), 2))) {
-            assertThatThrownBy(() -> codecs.commands().decode(beyond))
-                    .hasMessageContaining("cannot decode");
-            assertThatThrownBy(() -> codecs.queries().decode(beyond))
-                    .hasMessageContaining("cannot decode");
-            assertThat(codecs.results().decode(beyond)).isEqualTo(JSON.decode(beyond));
+        for (Codec<Pay> codec : List.of(codecs.commands(), codecs.queries(), JSON, WRAPPED)) {
+            for (String amount : List.of("1E+99999999", "1E-1001", "1".repeat(1001))) {
+                Payload beyond = pay(amount, 2);
+
+                assertThatThrownBy(() -> JsonCodecs.decodeUntrusted(codec, beyond))
+                        .isInstanceOf(IllegalArgumentException.class)
+                        .hasMessageContaining("cannot decode");
+                assertThat(codec.decode(beyond).amount()).isEqualTo(new BigDecimal(amount));
+            }
+            for (Payload within : List.of(pay("1E-1000", 100), pay("1".repeat(1000), 2))) {
+                assertThat(codec.encode(JsonCodecs.decodeUntrusted(codec, within)))
+                        .isEqualTo(within);
+            }
         }
     }
 
     @Test
-    void applicationReadsBalancesThatWereNeverRounded() {
-        Codec<Pay> commands = JsonCodecs.of(Pay.class, Pay.class, Pay.class).commands();
-        BigDecimal interest = new BigDecimal("1.000137").pow(3650);
-        for (BigDecimal balance :
+    void restoreReadsEveryNumberWithTheCommandCodecOnAnyThread() {
+        for (BigDecimal amount :
                 List.of(
-                        interest,
-                        interest.negate().scaleByPowerOfTen(999),
-                        interest.multiply(BigDecimal.ZERO),
-                        new BigDecimal("1.5E-99999"))) {
-            Pay pay = new Pay(balance, List.of());
+                        new BigDecimal("1.000136986301").pow(90),
+                        new BigDecimal("1000136986301").pow(90),
+                        new BigDecimal("1E-99999999"))) {
+            Payload stored = JSON.encode(new Pay(amount, List.of()));
 
-            assertThat(commands.decode(commands.encode(pay))).isEqualTo(pay);
+            assertRestored(stored, Runnable::run);
+            assertRestored(stored, task -> new Thread(task).start());
         }
-    }
-
-    @Test
-    void applicationRefusesFractionsThatAreCostlyAloneOrTogether() {
-        Codec<Pay> commands = JsonCodecs.of(Pay.class, Pay.class, Pay.class).commands();
-        Pay one = new Pay(BigDecimal.ONE, List.of());
-        for (Payload beyond :
-                List.of(
-                        pay("1E-100001", 2),
-                        pay("1E-2147483647", 2),
-                        pay("1E+1001", 2),
-                        pay("1".repeat(1001) + "." + "1".repeat(1001), 2),
-                        JSON.encode(new Pay(new BigDecimal("1E-71000"), List.of(one))),
-                        Payload.of(pay("7", 2).asString().replace("7", "1E+99999999999")),
-                        Payload.of(
-                                pay("7", 2).asString().replace("7", "1." + "7".repeat(200_000))))) {
-            assertThatThrownBy(() -> commands.decode(beyond))
-                    .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessageContaining("cannot decode");
-        }
-    }
-
-    /** Loads its data before a host knows it. */
-    static class Store<T> implements StateMachine {
-        final T loaded;
-        private final Codec<T> codec;
-        private final Payload stored;
-
-        Store(Codec<T> codec, Payload stored) {
-            this.codec = codec;
-            this.stored = stored;
-            loaded = codec.decode(stored);
-        }
-
-        static <T> Store<T> load(Codec<T> codec, Payload stored) {
-            return new Store<>(codec, codec.encode(codec.decode(stored)));
-        }
-
-        static <T> T parseRequest(Codec<T> codec, Payload body) {
-            return codec.decode(body);
-        }
-
-        @Override
-        public Payload apply(Command command) {
-            return Payload.EMPTY;
-        }
-
-        @Override
-        public Payload query(Payload query) {
-            return Payload.EMPTY;
-        }
-
-        @Override
-        public SnapshotSource snapshot() {
-            return out -> out.write(codec.encode(codec.decode(stored)).toByteArray());
-        }
-
-        @Override
-        public void restore(DataInputStream in) {}
-    }
-
-    @Test
-    void stateMachineReadsItsStoredDataWithItsCommandCodec() throws IOException {
-        Codec<Pay> commands = JsonCodecs.of(Pay.class, Pay.class, Pay.class).commands();
-        Payload stored = pay("1".repeat(1001), 2);
-        var written = new ByteArrayOutputStream();
-
-        Store.load(commands, stored).snapshot().writeTo(new DataOutputStream(written));
-
-        assertThat(Payload.wrap(written.toByteArray())).isEqualTo(stored);
-        assertThatThrownBy(() -> Store.parseRequest(commands, stored))
-                .hasMessageContaining("cannot decode");
-    }
-
-    private record FrozenRow(Codec<Pay> codec, Payload row, List<Integer> precisions) {
-        long hash() {
-            precisions.add(codec.decode(row).amount().precision());
-            return 1;
-        }
-    }
-
-    @Test
-    void capturedStateIsHashedWithTheCommandCodec() {
-        Codec<Pay> commands = JsonCodecs.of(Pay.class, Pay.class, Pay.class).commands();
-        FrozenRow frozen = new FrozenRow(commands, pay("1".repeat(1001), 2), new ArrayList<>());
-        class Hashed extends Store<Pay> implements StateHasher {
-            Hashed() {
-                super(commands, frozen.row());
-            }
-
-            @Override
-            public StateHasher stateHasher() {
-                return this;
-            }
-
-            @Override
-            public long scheme() {
-                return 1;
-            }
-
-            @Override
-            public LongSupplier capture() {
-                return frozen::hash;
-            }
-        }
-        try (RaftCluster cluster = RaftCluster.simulated(3, 1)) {
-            cluster.open("g", Hashed::new).onLeader().propose(Payload.EMPTY).join();
-            cluster.pass(Duration.ofMinutes(1));
-
-            assertThat(frozen.precisions()).containsOnly(1001);
-        }
-    }
-
-    @Test
-    void commandCodecReadsAllThatASnapshotHolds() {
-        assertRestored(pay("1".repeat(1001), 2), Runnable::run);
-    }
-
-    @Test
-    void restoreReadsLongFractionsInAThreadPool() {
-        Pay account = new Pay(new BigDecimal("1.000136986301").pow(90), List.of());
-        assertRestored(
-                JSON.encode(new Pay(BigDecimal.ONE, Collections.nCopies(200, account))),
-                task -> new Thread(task).start());
     }
 
     private static void assertRestored(Payload stored, Executor decoder) {

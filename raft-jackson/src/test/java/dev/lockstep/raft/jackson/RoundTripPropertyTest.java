@@ -48,12 +48,9 @@ class RoundTripPropertyTest {
     private static <T extends Record> void assertRoundTrip(T value) throws IOException {
         Class<T> type = (Class<T>) value.getClass();
         Codecs<T, T, T> codecs = JsonCodecs.of(type, type, type);
-        for (Codec<T> codec : List.of(JsonCodecs.of(type), codecs.results())) {
+        for (Codec<T> codec : List.of(JsonCodecs.of(type), codecs.commands(), codecs.results())) {
             assertThat(codec.decode(codec.encode(value))).isEqualTo(value);
         }
-        Payload stored = codecs.commands().encode(value);
-        assertThat(new RequestLimitsTest.Store<>(codecs.commands(), stored).loaded)
-                .isEqualTo(value);
         assertThat(StateHolder.of(value).restart().state()).isEqualTo(value);
     }
 

@@ -9,9 +9,6 @@ import org.jspecify.annotations.Nullable;
  * catch the refusal, which must be the same in every version. A table lifts the mark for its rows,
  * because a refusal of stored data would halt the replica.
  *
- * <p>A codec that was created for commands or queries sets the mark itself, because applications
- * also parse their own input with it.
- *
  * <p>The mark belongs to the calling thread, because one codec can serve both commands and rows,
  * and the application's wrappers lie between the host and that codec.
  */
