@@ -61,6 +61,14 @@ final class HistoryWorld {
             core.propose(EntryKind.COMMAND, command, false);
         }
 
+        void receive(ReplicaId from, Message message) {
+            step(new Event.Received(from, message));
+        }
+
+        void resign() {
+            step(new Event.Resign());
+        }
+
         private void step(Event event) {
             core.step(nowNanos, 0, event);
         }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.HistoryWorld.Host;
 import dev.lockstep.raft.core.membership.Lineage;
+import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Founding;
@@ -147,6 +148,66 @@ class RestoredHistoryTest {
     }
 
     @RepeatedTest(SEEDS)
+    void servingRestoreThatStepsDownLeadsAgainBesideThoseThatYielded() {
+        Host first = restore(2);
+        world.settle();
+        world.settle();
+        restoreFromBackupOf(first, 1);
+        restore(3);
+        world.settle();
+
+        assertLeadsAgainAfterStepDown(first);
+    }
+
+    @RepeatedTest(SEEDS)
+    void restoreWhoseResponseArrivesAfterTheElectionIsForgottenToo() {
+        Host first = restore(2);
+        world.settle();
+        world.settle();
+        Host later = restore(1);
+        FoundingState late = later.core().foundingState();
+        world.settle();
+        first.receive(later.id, late);
+
+        assertThat(late.answer()).isTrue();
+        assertLeadsAgainAfterStepDown(first);
+    }
+
+    private void assertLeadsAgainAfterStepDown(Host leader) {
+        leader.resign(); // as a clean stop does
+        assertThat(leader.core().role()).isEqualTo(Role.FOLLOWER);
+        world.settle();
+        assertThat(world.leaders()).containsExactly(leader);
+    }
+
+    @RepeatedTest(SEEDS)
+    void servingRestoreContinuesIfAnOldReplicaReturnsAfterASecondRestore() {
+        Host first = restore(2);
+        world.settle();
+        world.settle();
+        restoreFromBackupOf(first, 1);
+        world.settle();
+        start(3, OLD);
+        world.settle();
+
+        assertThat(world.leaders()).containsExactly(first);
+    }
+
+    @RepeatedTest(SEEDS)
+    void servingRestoreContinuesIfAnOldReplicaReturnsBeforeASecondRestore() {
+        Host first = restore(2);
+        world.settle();
+        world.settle();
+        start(3, OLD);
+        world.settle();
+        Host later = restoreFromBackupOf(first, 1);
+        world.settle();
+
+        assertThat(world.leaders()).containsExactly(first);
+        assertThat(later.core().role()).isEqualTo(Role.HALTED);
+    }
+
+    @RepeatedTest(SEEDS)
     void lostRestoreThatReturnsYieldsToTheOneFromItsBackup() {
         Host lost = restore(2);
         lost.isolated = true;
@@ -160,6 +221,7 @@ class RestoredHistoryTest {
         world.settle();
 
         assertThat(world.leaders()).containsExactly(later);
+        assertLeadsAgainAfterStepDown(later);
     }
 
     @RepeatedTest(SEEDS)

@@ -115,15 +115,6 @@ final class HistoryConflict {
         return twinsThat(each -> hasLeader(each) && !(mayHaveServed && precedes(each, held)));
     }
 
-    /**
-     * A successor that yields to a serving twin does so in silence. One that responds has served
-     * before, or runs 0.7, and will lead without the writes that this replica accepts until then.
-     */
-    boolean hasOnlyTwinsThatMayYield(Founding held) {
-        return twinsThat(each -> !(succeeds(each, held) && each.state().answer())).size()
-                == reports.size();
-    }
-
     private List<NodeId> twinsThat(Predicate<Report> condition) {
         return reports.values().stream()
                 .filter(each -> Lineage.isRestored(each.founding().uuid()))
@@ -131,10 +122,6 @@ final class HistoryConflict {
                 .filter(condition)
                 .map(each -> each.from().node())
                 .toList();
-    }
-
-    private static boolean succeeds(Report report, Founding held) {
-        return Lineage.succeeds(report.founding().uuid(), held.uuid());
     }
 
     private static boolean precedes(Report report, Founding held) {

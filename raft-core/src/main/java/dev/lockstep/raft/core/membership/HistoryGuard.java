@@ -275,14 +275,26 @@ public final class HistoryGuard {
         boolean isNew = !conflict.includes(from);
         List<NodeId> claimed = supersededMembers();
         conflict.heard(from, theirs);
-        if (decide(conflict)) {
+        // A successor that yields does so in silence, so its query decides nothing. If it responds,
+        // it has served before or runs 0.7, and will lead without this replica's next writes.
+        boolean mayYield = mayYieldToThisLeader(from, theirs);
+        if ((theirs.answer() || !mayYield) && decide(conflict)) {
             return true;
         }
         // An announcement gets no reply otherwise.
         if (theirs.answer() && (isNew || !claimed.equals(supersededMembers()))) {
             outbox.sendDurably(from, state(true));
         }
+        if (mayYield) {
+            forget(from.node()); // its report would count against this replica after a step-down
+        }
         return false;
+    }
+
+    private boolean mayYieldToThisLeader(ReplicaId from, FoundingState theirs) {
+        return knownLeader.replica() != null
+                && List.of().equals(theirs.serving())
+                && twins().contains(from.node());
     }
 
     private boolean haltIfMemberMetRival(ReplicaId from, FoundingState theirs) {
@@ -322,9 +334,7 @@ public final class HistoryGuard {
             return false;
         }
         Commands own = knownCommands();
-        boolean knowsLeader = knownLeader.replica() != null;
-        // A tentative leader counts only against a restore from its own backup that may yet halt.
-        boolean hasLeader = knowsLeader && (!isTentative() || known.hasOnlyTwinsThatMayYield(held));
+        boolean hasLeader = knownLeader.replica() != null && !isTentative();
         boolean mayHaveServed = terms.hardState().vote() != null; // a restore stores no vote
         List<NodeId> servingTwins =
                 isTentative() ? known.servingTwins(held, mayHaveServed) : List.of();
