@@ -73,7 +73,8 @@ public final class JsonCodecs {
 
     /**
      * Decodes a caller's input within the limits that a host applies to requests. {@link
-     * Codec#decode} cannot apply them in an application, because it must read all stored data.
+     * Codec#decode} cannot apply them in an application, because it must read all stored data. The
+     * limits do not cover the text of a {@link ValueType}; check that in its parser.
      *
      * @param codec a codec of this class other than one for results, or a wrapper that calls it on
      *     the same thread
