@@ -45,6 +45,7 @@ final class HistoryWorld {
         private long nowNanos;
         boolean hasLed;
         boolean isolated;
+        boolean receivesNothing;
         Fault warning;
 
         private Host(ReplicaId id, SimDisk disk) {
@@ -215,7 +216,7 @@ final class HistoryWorld {
             while (!network.isEmpty() && random.nextInt(20) > 0) {
                 Flight flight = network.remove(random.nextInt(Math.min(3, network.size())));
                 Host to = hosts.get(flight.to());
-                if (to != null && to.core != null) {
+                if (to != null && to.core != null && !to.receivesNothing) {
                     to.step(new Event.Received(flight.from(), flight.message()));
                 }
             }

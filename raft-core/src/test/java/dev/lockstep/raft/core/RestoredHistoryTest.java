@@ -247,6 +247,43 @@ class RestoredHistoryTest {
     }
 
     @RepeatedTest(SEEDS)
+    void lostRestoreYieldsToARestartedSuccessorThatDoesNotHearIt() {
+        Host lost = restore(2);
+        lost.isolated = true;
+        Host later = restoreFromBackupOf(lost, 1);
+        world.settle();
+        world.settle();
+        later.crash();
+        lost.isolated = false;
+        later.receivesNothing = true;
+
+        later.start();
+        world.run(50);
+
+        assertThat(lost.core().role()).isEqualTo(Role.HALTED);
+        world.settle();
+        world.settle();
+        assertThat(world.leaders()).containsExactly(later);
+    }
+
+    @RepeatedTest(SEEDS)
+    void servingRestoreContinuesWhenAnotherOfTheSameBackupRestarts() {
+        Host first = restore(2);
+        first.isolated = true;
+        Host other = restore(1);
+        world.settle();
+        world.settle();
+        other.crash();
+        first.isolated = false;
+
+        other.start();
+        world.settle();
+
+        assertThat(other.core().role()).isEqualTo(Role.HALTED);
+        assertLeadsAgainAfterStepDown(first);
+    }
+
+    @RepeatedTest(SEEDS)
     void restoresThatStartTogetherWaitUntilTheOthersAreDropped() {
         List<Host> all = List.of(restore(1), restore(2), restore(3));
         world.settle();

@@ -210,6 +210,10 @@ public final class HistoryGuard {
     }
 
     private void ask(NodeId node) {
+        if (knownLeader.replica() == null && isTentative() && mayHaveServed()) {
+            // A serving predecessor halts only for a response, and its own query may be lost.
+            outbox.sendDurably(Outbox.anyOn(node), state(true));
+        }
         outbox.sendDurably(Outbox.anyOn(node), state(false));
     }
 
@@ -227,6 +231,10 @@ public final class HistoryGuard {
         return held != null
                 && Lineage.isRestored(held.uuid())
                 && configurations.membership().equals(held.initial());
+    }
+
+    private boolean mayHaveServed() {
+        return terms.hardState().vote() != null; // a restore stores no vote
     }
 
     private Commands knownCommands() {
@@ -335,9 +343,8 @@ public final class HistoryGuard {
         }
         Commands own = knownCommands();
         boolean hasLeader = knownLeader.replica() != null && !isTentative();
-        boolean mayHaveServed = terms.hardState().vote() != null; // a restore stores no vote
         List<NodeId> servingTwins =
-                isTentative() ? known.servingTwins(held, mayHaveServed) : List.of();
+                isTentative() ? known.servingTwins(held, mayHaveServed()) : List.of();
         boolean halts =
                 !servingTwins.isEmpty()
                         || known.mustHalt(held, configurations.membership(), own, hasLeader);
