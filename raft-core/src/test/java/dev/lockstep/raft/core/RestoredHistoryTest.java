@@ -284,6 +284,23 @@ class RestoredHistoryTest {
     }
 
     @RepeatedTest(SEEDS)
+    void restoreThatRestartsDoesNotWaitForOneThatHasHalted() {
+        Host first = restore(2);
+        startEmpty(3);
+        world.settle();
+        world.settle();
+        Host other = restore(1);
+        world.settle();
+        assertThat(other.core().role()).isEqualTo(Role.HALTED);
+
+        first.crash();
+        first.start();
+        world.run(50);
+
+        assertThat(world.leaders()).containsExactly(first);
+    }
+
+    @RepeatedTest(SEEDS)
     void restoresThatStartTogetherWaitUntilTheOthersAreDropped() {
         List<Host> all = List.of(restore(1), restore(2), restore(3));
         world.settle();
@@ -299,9 +316,8 @@ class RestoredHistoryTest {
         assertThat(all.get(0).core().twinsOfRestore())
                 .containsExactly(NodeId.of("n2"), NodeId.of("n3"));
 
-        for (int node = 2; node <= 3; node++) {
-            world.start(id(node, 3), new SimDisk(null, HardState.INITIAL, List.of()));
-        }
+        startEmpty(2);
+        startEmpty(3);
         world.settle();
         world.settle();
 
@@ -334,6 +350,10 @@ class RestoredHistoryTest {
         return world.start(
                 founding.initial().on(NodeId.of("n" + node)),
                 new SimDisk(founding, new HardState(7, null), List.of(DATA)));
+    }
+
+    private Host startEmpty(int node) {
+        return world.start(id(node, 3), new SimDisk(null, HardState.INITIAL, List.of()));
     }
 
     private static ReplicaId id(int node, int history) {

@@ -414,13 +414,14 @@ public final class HistoryGuard {
 
     /**
      * Responds to a conflicting query after a halt, so that a host that starts later also stops. A
-     * twin gets no response, which would keep it from campaigning after a restart.
+     * response to a twin omits the record, which would keep the twin from campaigning.
      */
     public void respondAfterHalt(ReplicaId from, FoundingState theirs) {
         Founding other = theirs.founding();
         boolean mayBeTwin = isTentative() && other != null && Lineage.isRestored(other.uuid());
-        if (!theirs.answer() && bootstrap.conflictsWith(other) && !mayBeTwin) {
-            outbox.sendAfterHalt(from, state(true));
+        if (!theirs.answer() && bootstrap.conflictsWith(other)) {
+            outbox.sendAfterHalt(
+                    from, mayBeTwin ? new FoundingState(List.of(), null, true) : state(true));
         }
     }
 
