@@ -301,6 +301,25 @@ class RestoredHistoryTest {
     }
 
     @RepeatedTest(SEEDS)
+    void lostRestoreYieldsToAHostThatWaitsToJoinItsSuccessor() {
+        Host lost = restore(2);
+        lost.isolated = true;
+        Host later = restoreFromBackupOf(lost, 1);
+        Host waiting = startEmpty(3);
+        world.settle();
+        world.settle();
+        assertThat(world.leaders()).hasSize(2);
+
+        later.isolated = true;
+        lost.isolated = false;
+        world.connectAll();
+        world.settle();
+
+        assertThat(world.leaders()).containsExactly(later);
+        assertThat(waiting.core().fault()).isNull();
+    }
+
+    @RepeatedTest(SEEDS)
     void restoresThatStartTogetherWaitUntilTheOthersAreDropped() {
         List<Host> all = List.of(restore(1), restore(2), restore(3));
         world.settle();

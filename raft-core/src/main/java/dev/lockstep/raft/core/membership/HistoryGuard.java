@@ -210,7 +210,7 @@ public final class HistoryGuard {
     }
 
     private void ask(NodeId node) {
-        if (knownLeader.replica() == null && isTentative() && mayHaveServed()) {
+        if (knownLeader.replica() == null && isTentative() && hasVoted()) {
             // A serving predecessor halts only for a response, and its own query may be lost.
             outbox.sendDurably(Outbox.anyOn(node), state(true));
         }
@@ -233,8 +233,9 @@ public final class HistoryGuard {
                 && configurations.membership().equals(held.initial());
     }
 
-    private boolean mayHaveServed() {
-        return terms.hardState().vote() != null; // a restore stores no vote
+    /** A restore stores no vote, so a restored replica that has one may have served. */
+    private boolean hasVoted() {
+        return terms.hardState().vote() != null;
     }
 
     private Commands knownCommands() {
@@ -343,8 +344,10 @@ public final class HistoryGuard {
         }
         Commands own = knownCommands();
         boolean hasLeader = knownLeader.replica() != null && !isTentative();
+        // A host that waits to join cannot tell whether its history has served.
+        boolean mayHaveServed = hasVoted() || !isSoleVoter();
         List<NodeId> servingTwins =
-                isTentative() ? known.servingTwins(held, mayHaveServed()) : List.of();
+                isTentative() ? known.servingTwins(held, mayHaveServed) : List.of();
         boolean halts =
                 !servingTwins.isEmpty()
                         || known.mustHalt(held, configurations.membership(), own, hasLeader);
