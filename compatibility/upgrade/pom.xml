@@ -22,6 +22,8 @@
         - Shards: a move continues after an upgrade and after a rollback, and every key stays on its shard.
         - Deploys: old and new hosts accept a harmless change of an application's types, and stop a faulty one.
         - Promotions: a learner of either version gets its vote from a leader of the other only when it is due.
+        - Swaps: a swap of voters that waits under a leader of one version ends under the other.
+        - Deleted rows: each version opens a store that the other has compacted, and continues its count.
         - ShedLock: old and new lock providers honor each other's entries.
         - Clients: old and new clients and lockstep commands work with old and new hosts.
 
@@ -39,8 +41,9 @@
         <lockstep.fourth-release>ad471f866dbf026047f01997c595489bdcecf2c2</lockstep.fourth-release>
         <lockstep.fifth-release>0aaed622460c534b0da6d1f39c14395ddf24a4b2</lockstep.fifth-release>
         <lockstep.sixth-release>268aebce4e7213c096eeb7f768c297079300e2c0</lockstep.sixth-release>
+        <lockstep.seventh-release>b20fe5e4854fd63e637d3d0a552318c132fc916a</lockstep.seventh-release>
         <!-- The latest release. The harness also upgrades from it. -->
-        <lockstep.released>b20fe5e4854fd63e637d3d0a552318c132fc916a</lockstep.released>
+        <lockstep.released>4b88e917c0e5de36a46c46e6ec8eb968bd2184ac</lockstep.released>
         <!-- Whole clusters of processes, which have deadlines to keep. -->
         <lockstep.forks>2</lockstep.forks>
         <skipITs>${skipTests}</skipITs>
@@ -155,6 +158,7 @@
                         <lockstep.fourth-release>${lockstep.fourth-release}</lockstep.fourth-release>
                         <lockstep.fifth-release>${lockstep.fifth-release}</lockstep.fifth-release>
                         <lockstep.sixth-release>${lockstep.sixth-release}</lockstep.sixth-release>
+                        <lockstep.seventh-release>${lockstep.seventh-release}</lockstep.seventh-release>
                         <lockstep.released>${lockstep.released}</lockstep.released>
                         <maven.home>${maven.home}</maven.home>
                         <maven.repo.local>${settings.localRepository}</maven.repo.local>

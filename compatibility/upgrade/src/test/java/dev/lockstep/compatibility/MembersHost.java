@@ -12,6 +12,7 @@ import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.rocksdb.RocksStateMachine;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -23,8 +24,8 @@ import java.util.Map;
 import java.util.concurrent.CompletionException;
 
 /**
- * Opens groups of {@link Words} or a {@link PausingCounter}, changes their members, and takes
- * {@link JobLocks}. It may use only the API of release 0.7.
+ * Opens groups of {@link Words}, an {@link Archive} or a {@link PausingCounter}, changes their
+ * members, and takes {@link JobLocks}. It may use only the API of release 0.7.
  */
 final class MembersHost {
     static final String DONE = "done";
@@ -72,6 +73,7 @@ final class MembersHost {
                     group.typed(Rows.CODECS).openSession().join().propose(words[2]).join();
             case "read" -> group.typed(Rows.CODECS).read("").join();
             case "change" -> change(group, words[2], NodeId.of(words[3]));
+            case "swap" -> swap(group, words[2], words[3]);
             case "member" -> member(group, NodeId.of(words[2]));
             case "standing" -> standing(group);
             default -> Boolean.toString(locks.answer(words[0], name));
@@ -84,6 +86,7 @@ final class MembersHost {
                 switch (application) {
                     case "words" -> new Words(stores.resolve(name), false);
                     case "strict-words" -> new Words(stores.resolve(name), true);
+                    case "archive" -> new Archive(stores.resolve(name));
                     default -> new PausingCounter(PausingCounter.Behavior.valueOf(application));
                 };
         machines.put(name, machine);
@@ -97,7 +100,7 @@ final class MembersHost {
             running.close();
             running.stopped().join();
         }
-        if (machines.remove(name) instanceof Words store) {
+        if (machines.remove(name) instanceof RocksStateMachine<?, ?, ?> store) {
             store.close();
         }
         return DONE;
@@ -111,6 +114,12 @@ final class MembersHost {
     private static String change(RaftGroup group, String action, NodeId node) {
         var step = new MembershipChange.Step(MembershipChange.Action.valueOf(action), node);
         group.changeMembers(new MembershipChange(List.of(step), MembershipChange.ANY)).join();
+        return DONE;
+    }
+
+    private static String swap(RaftGroup group, String added, String removed) {
+        group.changeMembers(MembershipChange.builder().addVoter(added).remove(removed).build())
+                .join();
         return DONE;
     }
 

@@ -18,7 +18,8 @@ enum Release {
     FOURTH("lockstep.fourth-release"),
     FIFTH("lockstep.fifth-release"),
     SIXTH("lockstep.sixth-release"),
-    SEVENTH("lockstep.released");
+    SEVENTH("lockstep.seventh-release"),
+    EIGHTH("lockstep.released");
 
     private final String property;
 

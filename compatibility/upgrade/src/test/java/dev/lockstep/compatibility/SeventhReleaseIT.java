@@ -35,6 +35,7 @@ class SeventhReleaseIT {
 
     private Version released;
     private CoordinationCluster cluster;
+    private RemoteLocks locks;
 
     @AfterEach
     void stopCluster() throws Exception {
@@ -47,6 +48,7 @@ class SeventhReleaseIT {
     void locksRestoredGroupsAndRowEvidenceSurviveUpgradeAndRollback() throws Exception {
         released = Release.SEVENTH.version();
         cluster = new CoordinationCluster(directory, "seventh", MembersHost.class, "n1", "n2");
+        locks = new RemoteLocks(cluster);
         cluster.configure(node -> "proposal-timeout=50s");
         cluster.configure(node -> "transport.max-backoff=400ms"); // shortens each restart
         startPair(released, Version.current());
@@ -63,7 +65,9 @@ class SeventhReleaseIT {
         for (String node : NODES) {
             fill("closed-" + node, node).ask("close"); // records a sample
             snapshot(fill("crashed-" + node, node).group(), node); // syncs the written rows
-            shareLocks(node, other(node));
+            // The provider of 0.7 omits the TTL silently until the group accepts one.
+            locks.awaitReply(node, "accepts-ttl probe", true);
+            locks.share(node, other(node));
         }
         leaveShortTtls();
 
@@ -90,61 +94,23 @@ class SeventhReleaseIT {
                 .isNotEqualTo(cluster.host("n2").awaitReply());
     }
 
-    private void shareLocks(String holder, String rival) throws Exception {
-        // The provider of 0.7 omits the TTL silently until the group accepts one.
-        awaitReply(holder, "accepts-ttl probe", true);
-        String job = "job-" + holder;
-        assertReply(holder, "lock " + job, true);
-        assertReply(rival, "lock " + job, false);
-        assertReply(holder, "extend " + job, true);
-        assertReply(rival, "lock " + job, false);
-        assertReply(holder, "unlock " + job, true);
-        assertReply(rival, "exists " + job, false);
-
-        assertReply(holder, "end-with-long-ttl " + job, true);
-        assertReply(rival, "lock " + job, true);
-        assertReply(holder, "unlock " + job, true); // too late to affect the rival's lock
-        assertReply(holder, "lock " + job, false);
-        assertReply(rival, "extend " + job, true);
-        assertReply(rival, "unlock " + job, true);
-        assertReply(holder, "exists " + job, false);
-
-        assertReply(holder, "lock held-" + holder, true);
-        assertReply(holder, "lock-at-least kept-" + holder, true);
-        assertReply(holder, "unlock kept-" + holder, true);
-    }
-
     /** The TTLs are ten seconds long, and that of the retaken lock would end first. */
     private void leaveShortTtls() throws Exception {
-        assertReply("n1", "end-with-short-ttl retaken", true);
-        assertReply("n2", "lock retaken", true);
-        assertReply("n1", "end-with-short-ttl in-snapshot", true);
+        locks.assertReply("n1", "end-with-short-ttl retaken", true);
+        locks.assertReply("n2", "lock retaken", true);
+        locks.assertReply("n1", "end-with-short-ttl in-snapshot", true);
         NODES.forEach(node -> snapshot("coordination", node));
-        assertReply("n1", "end-with-short-ttl in-log", true);
+        locks.assertReply("n1", "end-with-short-ttl in-log", true);
     }
 
     private void assertOnlyEndedLocksExpire() throws Exception {
         for (String node : NODES) {
-            awaitReply(node, "exists in-snapshot", false);
-            awaitReply(node, "exists in-log", false);
+            locks.awaitReply(node, "exists in-snapshot", false);
+            locks.awaitReply(node, "exists in-log", false);
             for (String job : List.of("retaken", "held-n1", "held-n2", "kept-n1", "kept-n2")) {
-                assertReply(node, "lock " + job, false);
+                locks.assertReply(node, "lock " + job, false);
             }
         }
-    }
-
-    private void assertReply(String node, String request, boolean expected) throws Exception {
-        assertThat(cluster.host(node).ask(request))
-                .as("'%s' on %s", request, node)
-                .isEqualTo(Boolean.toString(expected));
-    }
-
-    private void awaitReply(String node, String request, boolean expected) throws Exception {
-        CoordinationCluster.poll(
-                () ->
-                        "'%s' on %s is not %s. The logs are in %s"
-                                .formatted(request, node, expected, directory),
-                () -> cluster.host(node).ask(request).equals(Boolean.toString(expected)));
     }
 
     private RemoteReplica fill(String group, String node) throws Exception {
