@@ -58,9 +58,9 @@
         <!-- Every archive entry carries this time, so that two builds of one commit give the same bytes. -->
         <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-        <!-- Only Gradle sees these two, which are Spring Boot 3.5's. The profile "maven" has the build's versions. -->
+        <!-- Only Gradle sees these two, in Spring Boot 3.5's lines. The profile "maven" has the build's versions. -->
         <micrometer.version>1.15.12</micrometer.version>
-        <netty.version>4.1.135.Final</netty.version>
+        <netty.version>4.1.142.Final</netty.version>
 
         <!-- Libraries -->
         <jspecify.version>1.0.1</jspecify.version>
@@ -68,10 +68,10 @@
         <protobuf.version>4.36.2</protobuf.version>
         <slf4j.version>2.0.20</slf4j.version>
         <spring-boot-3.version>3.5.16</spring-boot-3.version>
-        <spring-boot-4.version>4.1.1</spring-boot-4.version>
+        <spring-boot-4.version>4.1.4</spring-boot-4.version>
         <spring-integration.version>6.5.10</spring-integration.version>
         <shedlock.version>6.9.2</shedlock.version>
-        <micrometer-tracing.version>1.6.1</micrometer-tracing.version>
+        <micrometer-tracing.version>1.6.9</micrometer-tracing.version>
         <opentelemetry.version>1.55.0</opentelemetry.version>
         <picocli.version>4.7.7</picocli.version>
         <gson.version>2.13.2</gson.version>
@@ -80,7 +80,7 @@
         <jmh.version>1.37</jmh.version>
         <pitest.version>1.30.0</pitest.version>
         <pitest-junit5.version>1.2.3</pitest-junit5.version>
-        <archunit.version>1.5.0</archunit.version>
+        <archunit.version>1.5.1</archunit.version>
         <assertj.version>3.27.7</assertj.version>
         <awaitility.version>4.3.0</awaitility.version>
         <bouncycastle.version>1.87</bouncycastle.version>
@@ -88,7 +88,7 @@
         <jazzer.version>0.30.0</jazzer.version>
         <jedis.version>7.1.0</jedis.version>
         <junit.version>6.1.3</junit.version>
-        <lettuce.version>7.1.0.RELEASE</lettuce.version>
+        <lettuce.version>7.1.3.RELEASE</lettuce.version>
         <lincheck.version>3.7</lincheck.version>
         <fabric8.version>7.3.1</fabric8.version>
         <snakeyaml.version>2.5</snakeyaml.version>
@@ -578,13 +578,11 @@
                                     <directory>${project.build.directory}</directory>
                                     <includes>
                                         <include>${project.artifactId}-*.jar</include>
-                                        <include>lib/example-*.jar</include>
-                                        <include>lib/raft-*.jar</include>
+                                        <include>lib/*.jar</include>
                                     </includes>
                                     <excludes>
                                         <exclude>*-${project.version}.jar</exclude>
                                         <exclude>*-${project.version}-tests.jar</exclude>
-                                        <exclude>lib/*-${project.version}.jar</exclude>
                                     </excludes>
                                 </fileset>
                             </filesets>
@@ -624,8 +622,8 @@
                 <jdk>[1,)</jdk>
             </activation>
             <properties>
-                <micrometer.version>1.17.2</micrometer.version>
-                <netty.version>4.2.18.Final</netty.version>
+                <micrometer.version>1.17.4</micrometer.version>
+                <netty.version>4.2.22.Final</netty.version>
             </properties>
         </profile>
         <profile>
