@@ -49,6 +49,27 @@ class StartupTest {
                 .hasMessageContaining(remedy);
     }
 
+    /** Fails as protobuf-java 3.25 does with {@code --sun-misc-unsafe-memory-access=deny}. */
+    private static final class NeedsUnsafe {
+        static final int OFFSET = arrayBaseOffset();
+
+        private static int arrayBaseOffset() {
+            throw new UnsupportedOperationException("arrayBaseOffset");
+        }
+    }
+
+    @Test
+    void deniedUnsafeNamesAProtobufThatWorks() {
+        for (int start = 1; start <= 2; start++) {
+            var error =
+                    (LinkageError) catchThrowable(() -> assertThat(NeedsUnsafe.OFFSET).isZero());
+            assertThat(Dependencies.incompatibleProtobuf(error))
+                    .as("start %d", start)
+                    .hasMessageContainingAll("protobuf-java 4.36.2", "memory-access=allow")
+                    .hasMessageNotContaining("3.25");
+        }
+    }
+
     /** Loads the transport again, with one package hidden from it. */
     private static ClassLoader without(String hidden) {
         return new ClassLoader(StartupTest.class.getClassLoader()) {

@@ -109,12 +109,26 @@ public final class Dependencies {
             new FrameDecoder(new MessageFormats())
                     .decode(Arrays.copyOfRange(hello, Integer.BYTES, hello.length), null);
         } catch (LinkageError e) {
-            throw new IOException(
-                    "The transport cannot start because protobuf-java is missing or incompatible: "
-                            + e
-                            + ". Depend on com.google.protobuf:protobuf-java 3.25.x, or 4.27.5 or later.",
-                    e);
+            throw incompatibleProtobuf(e);
         }
+    }
+
+    public static IOException incompatibleProtobuf(LinkageError error) {
+        // After the first failure, the JVM repeats only the text of the initializer's exception.
+        boolean isUnsafeDenied =
+                String.valueOf(error.getCause()).contains("UnsupportedOperationException");
+        return new IOException(
+                isUnsafeDenied
+                        ? "The transport cannot start because this version of protobuf-java needs"
+                                + " sun.misc.Unsafe, which the JVM denies. Depend on"
+                                + " com.google.protobuf:protobuf-java 4.36.2 or later, or start the"
+                                + " JVM with --sun-misc-unsafe-memory-access=allow."
+                        : "The transport cannot start because protobuf-java is missing or"
+                                + " incompatible: "
+                                + error
+                                + ". Depend on com.google.protobuf:protobuf-java 3.25.x, or 4.27.5"
+                                + " or later.",
+                error);
     }
 
     public static IOException incompatibleNetty(LinkageError cause) {
