@@ -21,6 +21,12 @@ class ManualTest {
     private static final Path ROOT = Path.of("..");
     private static final List<Path> FILES = sourceFiles(ROOT);
 
+    private static final String CODE = "(?s)(```.*?```|`[^`]*`)";
+
+    /** Of the versions in the manual, only Lockstep's begin with 0. Addresses have four parts. */
+    private static final String OWN_VERSION =
+            "(?<![\\d.])(0\\.\\d+\\.\\d+(?:-SNAPSHOT)?)(?!\\.?\\d)";
+
     static Stream<Path> pages() {
         return FILES.stream().filter(file -> file.toString().endsWith(".md"));
     }
@@ -61,6 +67,31 @@ class ManualTest {
                 .isNotEmpty()
                 .filteredOn(scenario -> named("scenarios/" + scenario + ".txt").findAny().isEmpty())
                 .isEmpty();
+    }
+
+    /** The changelog and the pages of earlier releases name other versions. */
+    @Test
+    void documentedVersionsAreThatOfTheBuild() {
+        String version = find("(?m)^    <version>(.*)<", read(ROOT.resolve("pom.xml"))).get(0);
+        List<String> mentions =
+                FILES.stream()
+                        .filter(file -> file.toString().matches(".*(\\.md|Chart\\.yaml)"))
+                        .filter(file -> !file.startsWith(ROOT.resolve("docs/releases")))
+                        .flatMap(file -> versionsIn(file).map(each -> file + ": " + each))
+                        .toList();
+
+        assertThat(mentions)
+                .anyMatch(each -> each.contains("deploy"))
+                .anyMatch(each -> each.contains("getting-started"))
+                .filteredOn(each -> !each.endsWith(": " + version))
+                .as("versions other than %s", version)
+                .isEmpty();
+    }
+
+    private static Stream<String> versionsIn(Path file) {
+        String text = read(file);
+        String code = file.toString().endsWith(".md") ? String.join("\n", find(CODE, text)) : text;
+        return find(OWN_VERSION, code).stream();
     }
 
     @Test
