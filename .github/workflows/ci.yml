@@ -38,7 +38,7 @@ jobs:
       fail-fast: false
       matrix:
         # The platform tour skips ARM64 here, because Ubuntu keeps those packages in another archive.
-        stage: [alerts chart, verify, simulations, platforms, harness, site]
+        stage: [alerts chart, verify, simulations, platforms, harness, site, release]
     steps:
       - uses: actions/checkout@v5
         with:
