@@ -24,8 +24,6 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.CompactionOptions;
-import org.rocksdb.CompressionType;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.MutableDBOptions;
 import org.rocksdb.ReadOptions;
@@ -288,19 +286,26 @@ final class Database {
                                 + db.getLongProperty("rocksdb.num-deletes-imm-mem-tables"));
     }
 
-    /** Compacts a file into a level. Returns false if another compaction is in the way. */
-    boolean tryCompact(String file, int level) throws IOException {
+    /** RocksDB ends a step of a compaction with the file that takes it over its limit. */
+    long maxStepBytes() throws IOException {
+        return call(options::maxCompactionBytes) * 2;
+    }
+
+    /** Lets compactions run until the next checkpoint. */
+    void resumeCompactions() throws IOException {
+        run(() -> options.compaction.setCanceled(false));
+    }
+
+    /** Compacts a range in steps, between RocksDB's own. Returns false if it was cancelled. */
+    boolean compact(KeyRange keys) throws IOException {
         return call(
                 compacting,
                 () -> {
-                    try (CompactionOptions output = new CompactionOptions()) {
-                        output.setCompression(CompressionType.DISABLE_COMPRESSION_OPTION) // default
-                                .setOutputFileSizeLimit(options.family.targetFileSizeBase());
-                        db.compactFiles(output, List.of(file), level, 0, null);
+                    try {
+                        db.compactRange(rows, keys.from(), keys.to(), options.compaction);
                         return true;
                     } catch (RocksDBException e) {
-                        if (e.getStatus() != null
-                                && e.getStatus().getCode() == Status.Code.Aborted) {
+                        if (options.compaction.canceled()) {
                             return false;
                         }
                         throw e;
@@ -421,6 +426,7 @@ final class Database {
                 () -> {
                     try (Checkpoint checkpoint = Checkpoint.create(db)) {
                         checkpoint.createCheckpoint(target.toAbsolutePath().toString());
+                        options.compaction.setCanceled(true); // it would copy the linked files
                     }
                 });
     }
@@ -450,6 +456,10 @@ final class Database {
 
     long stoppedNanos() {
         return writer.stoppedNanos();
+    }
+
+    boolean hasPinnedRows() {
+        return !snapshots.isEmpty();
     }
 
     RowSource latest() {
@@ -554,6 +564,7 @@ final class Database {
             if (!closed) {
                 closed = true;
                 snapshots.forEach(db::releaseSnapshot);
+                options.compaction.setCanceled(true);
                 db.cancelAllBackgroundWork(false);
                 compacting.lock(); // waits until the cancelled compaction has ended
                 try {

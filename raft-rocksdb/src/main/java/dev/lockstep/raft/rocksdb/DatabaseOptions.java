@@ -6,6 +6,8 @@ import java.util.Objects;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.ColumnFamilyOptions;
+import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.DBOptions;
 import org.rocksdb.DataBlockIndexType;
 import org.rocksdb.IndexType;
@@ -17,6 +19,11 @@ final class DatabaseOptions implements AutoCloseable {
     final ColumnFamilyOptions family;
     final ColumnFamilyOptions metadata;
     final WriteOptions writes;
+    final CompactRangeOptions compaction =
+            new CompactRangeOptions()
+                    .setExclusiveManualCompaction(false)
+                    .setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized)
+                    .setCanceled(false);
     private final BloomFilter filter = new BloomFilter(10);
     private final RocksMemory memory;
 
@@ -82,8 +89,15 @@ final class DatabaseOptions implements AutoCloseable {
                 .setArenaBlockSize(16 << 10); // the least that a group takes from the budget
     }
 
+    /** Returns the limit in effect, which by default is 25 files. */
+    long maxCompactionBytes() {
+        long set = family.maxCompactionBytes();
+        return set > 0 ? set : 25 * family.targetFileSizeBase();
+    }
+
     @Override
     public void close() {
+        compaction.close();
         writes.close();
         family.close();
         metadata.close();

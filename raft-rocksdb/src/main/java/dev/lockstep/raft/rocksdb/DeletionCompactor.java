@@ -1,13 +1,16 @@
 package dev.lockstep.raft.rocksdb;
 
+import dev.lockstep.raft.model.HostFinding;
+import dev.lockstep.raft.rocksdb.StoredFiles.File;
 import java.io.IOException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.List;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Compacts deleted rows away once they waste a third of what that compaction would read. They waste
@@ -30,27 +33,41 @@ final class DeletionCompactor {
     /** A write buffer and a segment of the Raft log, which may share the volume. */
     private static final long RESERVE_BYTES = 128 << 20;
 
-    private static final long BUSY_POLL_NANOS = 50_000_000;
+    /** A file costs a descriptor. At this weight, 21 stranded files pay for one full file. */
+    private static final long STRANDED_FILE_BYTES = 1 << 20;
+
+    /** Nothing signals the end of a checkpoint, and each later sync may be that of the next one. */
+    private static final long RETRY_SECONDS = 5;
+
+    private static final Logger LOG = LoggerFactory.getLogger(RocksStateMachine.class);
+
+    private static final HostFinding PINNED =
+            HostFinding.ok(
+                    "disk", "deleted rows stay until a checkpoint no longer links their files");
 
     /** One thread for all stores, like RocksDB's own for compactions. It ends when it is idle. */
-    private static final Executor THREAD =
-            new ThreadPoolExecutor(
-                    0,
+    private static final ScheduledThreadPoolExecutor THREAD =
+            new ScheduledThreadPoolExecutor(
                     1,
-                    0,
-                    TimeUnit.SECONDS,
-                    new LinkedBlockingQueue<>(),
                     task -> {
                         Thread thread = new Thread(null, task, "lockstep-store-compact", 0, false);
                         thread.setDaemon(true);
                         return thread;
                     });
 
+    static {
+        THREAD.setKeepAliveTime(100, TimeUnit.MILLISECONDS);
+        THREAD.allowCoreThreadTimeOut(true);
+    }
+
     private final Database database;
     private final AtomicBoolean isDiskCheckQueued = new AtomicBoolean();
 
     /** Scans may force one flush between two syncs, because flushes cause compactions. */
     private final AtomicBoolean mayFlushForScans = new AtomicBoolean(true);
+
+    /** Why the last check of the disk could not compact. */
+    private volatile @Nullable HostFinding obstacle;
 
     private DeletedBytes deleted = DeletedBytes.NONE;
     private @Nullable KeyRange scanned;
@@ -86,7 +103,7 @@ final class DeletionCompactor {
         if (steps >= nextCheckSteps) {
             nextCheckSteps = Long.MAX_VALUE;
             KeyRange checked = scanned;
-            inBackground(() -> checkScans(checked));
+            inBackground(() -> checkScans(checked), 0);
         }
     }
 
@@ -97,13 +114,32 @@ final class DeletionCompactor {
             spentBytes = stepsSinceSync < STEPS_PER_CHECK ? 0 : spentBytes;
             stepsSinceSync = 0;
         }
+        queueDiskCheck(0);
+    }
+
+    private void queueDiskCheck(long delaySeconds) {
         if (isDiskCheckQueued.compareAndSet(false, true)) {
-            inBackground(this::checkDisk);
+            inBackground(this::checkDisk, delaySeconds);
         }
+    }
+
+    Stream<HostFinding> findings() {
+        return Stream.ofNullable(obstacle);
     }
 
     private void checkDisk() throws IOException {
         isDiskCheckQueued.set(false);
+        HostFinding found = compactIfWasteful();
+        if (found != null && found.isAlarm() && findings().noneMatch(HostFinding::isAlarm)) {
+            LOG.warn("In {}, {}. {}", database.path(), found.message(), found.remedy());
+        }
+        obstacle = found;
+        if (PINNED.equals(found)) {
+            queueDiskCheck(RETRY_SECONDS);
+        }
+    }
+
+    private @Nullable HostFinding compactIfWasteful() throws IOException {
         // In this order, no deletion is counted that neither the buffers nor the files show.
         DeletedBytes counted = deleted();
         long buffered = database.bufferedDeletions();
@@ -111,13 +147,21 @@ final class DeletionCompactor {
         DeletedBytes left = counted.limitTo(buffered + files.deletions());
         subtract(counted.minus(left)); // RocksDB has compacted those itself
         long cost = files.bytesToCompact(KeyRange.ALL);
-        if (cost > 0 && WASTE_DIVISOR * (left.bytes() + files.strandedBytes()) >= cost) {
-            if (buffered > 0 && left.rows() > 0) {
+        if (cost > 0 && WASTE_DIVISOR * left.bytes() >= cost) {
+            if (buffered > 0) {
                 database.flush(true);
             }
-            compact(KeyRange.ALL);
-            subtract(left);
+            HostFinding found = compact(KeyRange.ALL, left.bytes());
+            subtract(found == null ? left : DeletedBytes.NONE);
+            return found;
         }
+        List<File> stranded = files.stranded();
+        long waste =
+                stranded.stream().mapToLong(f -> Math.max(f.bytes(), STRANDED_FILE_BYTES)).sum();
+        KeyRange keys = stranded.stream().map(File::keys).reduce(KeyRange::span).orElse(null);
+        return keys != null && WASTE_DIVISOR * waste >= files.bytesToCompact(keys)
+                ? compact(keys, 0)
+                : null;
     }
 
     private void checkScans(KeyRange range) throws IOException {
@@ -128,8 +172,7 @@ final class DeletionCompactor {
                 database.flush(true);
             }
             long cost = database.files().bytesToCompact(range);
-            if (paysForScans(cost)) {
-                compact(range);
+            if (paysForScans(cost) && compact(range, 0) == null) {
                 onCompactedForScans(cost);
             }
         } finally {
@@ -156,43 +199,59 @@ final class DeletionCompactor {
         nextCheckSteps = steps + STEPS_PER_CHECK;
     }
 
-    /** Moves a range's deletions down file by file, so that no step exceeds RocksDB's own. */
-    private void compact(KeyRange range) throws IOException {
-        for (int level = 0, last = database.files().lastLevel(); level <= last; level++) {
-            for (StoredFiles.File file : database.files().levels().get(level)) {
-                while (file.deletesIn(range) && !tryCompact(level, file)) {
-                    LockSupport.parkNanos(BUSY_POLL_NANOS);
-                }
+    /**
+     * Compacts a range's deletions away, or returns why they must stay for now.
+     *
+     * @param deletedBytes how much of the input is known not to reach the output
+     */
+    private @Nullable HostFinding compact(KeyRange range, long deletedBytes) throws IOException {
+        database.resumeCompactions(); // first, so that a checkpoint is either seen or cancels this
+        List<File> input = database.files().toCompact(range);
+        if (input.stream().anyMatch(file -> file.isLinked(database.path()))) {
+            return PINNED;
+        }
+        // A step's output exists beside its input, and a full disk would stop all writes. The
+        // deleted bytes are an estimate, which may exceed the input, and a query may keep them.
+        long kept = Math.abs(input.stream().mapToLong(File::bytes).sum() - deletedBytes);
+        long output =
+                Math.min(input.stream().mapToLong(File::diskBytes).sum(), database.maxStepBytes());
+        output = database.hasPinnedRows() ? output : Math.min(output, 2 * kept);
+        long needed = output + Math.min(output, RESERVE_BYTES);
+        if (database.usableBytes() < needed) {
+            return HostFinding.warning(
+                    "disk",
+                    "the space of deleted rows cannot return, because their compaction needs "
+                            + ((needed >> 20) + 1)
+                            + " MiB of free space",
+                    "Enlarge the volume, delete more rows, or lower max_compaction_bytes. The store"
+                            + " tries again after its next snapshot or restart");
+        }
+        for (KeyRange keys :
+                KeyRange.merge(
+                        input.stream().filter(file -> file.overlaps(range)).map(File::keys))) {
+            if (!database.compact(keys.intersect(range))) {
+                return PINNED;
             }
         }
-    }
-
-    private boolean tryCompact(int level, StoredFiles.File file) throws IOException {
-        StoredFiles files = database.files();
-        if (!files.contains(level, file)) {
-            return true;
-        }
-        // The output can be as large as the input, and a full disk would stop all writes.
-        long input = files.diskBytesOfStep(level, file);
-        if (database.usableBytes() < input + Math.min(input, RESERVE_BYTES)) {
-            throw new IOException("too little free space to rewrite " + input + " bytes");
-        }
-        return database.tryCompact(file.name(), files.levelAfter(level));
+        return null;
     }
 
     private interface Check {
         void run() throws IOException;
     }
 
-    private static void inBackground(Check check) {
-        THREAD.execute(
-                () -> {
-                    try {
-                        check.run();
-                    } catch (IOException | IllegalStateException ignored) {
-                        // Space is short or the database is closed. A later check tries again.
-                        // Corruption has been recorded.
-                    }
-                });
+    private static void inBackground(Check check, long delaySeconds) {
+        var unused =
+                THREAD.schedule(
+                        () -> {
+                            try {
+                                check.run();
+                            } catch (IOException | RuntimeException e) {
+                                // The database is closed, or has recorded its failure.
+                                LOG.debug("Deleted rows were not compacted", e);
+                            }
+                        },
+                        delaySeconds,
+                        TimeUnit.SECONDS);
     }
 }

@@ -1,12 +1,14 @@
 package dev.lockstep.raft.rocksdb;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
-import java.util.stream.Stream;
 import org.rocksdb.LevelMetaData;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -29,6 +31,15 @@ record StoredFiles(List<List<File>> levels) {
 
         boolean deletesIn(KeyRange range) {
             return deletions > 0 && overlaps(range);
+        }
+
+        /** Returns whether the file has another name, so that its deletion would free nothing. */
+        boolean isLinked(Path database) {
+            try {
+                return (int) Files.getAttribute(database.resolve(nameOf(name)), "unix:nlink") > 1;
+            } catch (IOException | UnsupportedOperationException goneOrOnWindows) {
+                return false;
+            }
         }
     }
 
@@ -67,32 +78,6 @@ record StoredFiles(List<List<File>> levels) {
                 file.size());
     }
 
-    int lastLevel() {
-        return levels.size() - 1;
-    }
-
-    /** Returns the next level that has files, or else the last. */
-    int levelAfter(int level) {
-        int next = Math.min(level + 1, lastLevel());
-        while (next < lastLevel() && levels.get(next).isEmpty()) {
-            next++;
-        }
-        return next;
-    }
-
-    boolean contains(int level, File file) {
-        return levels.get(level).stream().anyMatch(each -> each.name().equals(file.name()));
-    }
-
-    /** Returns the size on disk of the files that a move of one file to the next level rewrites. */
-    long diskBytesOfStep(int level, File file) {
-        List<File> moving = level == 0 ? levels.get(0) : List.of(file);
-        KeyRange keys = moving.stream().map(File::keys).reduce(file.keys(), KeyRange::span);
-        Stream<File> below =
-                levels.get(levelAfter(level)).stream().filter(each -> each.overlaps(keys));
-        return Stream.concat(moving.stream(), below).distinct().mapToLong(File::diskBytes).sum();
-    }
-
     long deletions() {
         return sum(File::deletions);
     }
@@ -108,29 +93,32 @@ record StoredFiles(List<List<File>> levels) {
     }
 
     /**
-     * Returns the size of the last level's files in which most entries are deletions. A file that
-     * overlaps no other moves there unchanged, as those of a drained queue do, and stays for good.
+     * Returns the last level's files in which most entries are deletions. A file that overlaps no
+     * other moves there unchanged, as those of a drained queue do, and stays for good.
      */
-    long strandedBytes() {
-        return levels.get(lastLevel()).stream()
+    List<File> stranded() {
+        return levels.get(levels.size() - 1).stream()
                 .filter(file -> 2 * file.deletions() > file.entries())
-                .mapToLong(File::bytes)
-                .sum();
+                .toList();
     }
 
-    /** Returns the size of the files through which a range's deletions reach the last level. */
     long bytesToCompact(KeyRange range) {
+        return toCompact(range).stream().mapToLong(File::bytes).sum();
+    }
+
+    /** Returns the files through which a range's deletions reach the last level. */
+    List<File> toCompact(KeyRange range) {
         // The files of level 0 overlap, and leave it together.
         boolean startsAtTop = levels.get(0).stream().anyMatch(file -> file.deletesIn(range));
         List<File> top = startsAtTop ? levels.get(0) : List.of();
-        long bytes = top.stream().mapToLong(File::bytes).sum();
+        List<File> input = new ArrayList<>(top);
         Optional<KeyRange> above = top.stream().map(File::keys).reduce(KeyRange::span);
         for (List<File> level : levels.subList(1, levels.size())) {
             List<KeyRange> moving = new ArrayList<>();
             above.ifPresent(keys -> moving.add(keys.intersect(range)));
             for (File file : level) {
                 if (file.deletesIn(range) || above.filter(file::overlaps).isPresent()) {
-                    bytes += file.bytes();
+                    input.add(file);
                     if (file.overlaps(range)) {
                         moving.add(file.keys());
                     }
@@ -140,6 +128,6 @@ record StoredFiles(List<List<File>> levels) {
                 above = moving.stream().reduce(KeyRange::span);
             }
         }
-        return bytes;
+        return input;
     }
 }

@@ -1,9 +1,11 @@
 package dev.lockstep.raft.rocksdb;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.Payload;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -14,12 +16,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.ObjLongConsumer;
+import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -272,6 +277,105 @@ class DeletedRowsTest {
                             });
             assertThat(machine.hasExistingData()).isFalse();
         }
+    }
+
+    @Test
+    void drainedQueueLeavesFewFilesBesideALargeTable() throws IOException {
+        try (var machine = ScriptedMachine.opened(root)) {
+            change(machine, 300, (tx, id) -> tx.put(DOCUMENTS, id, randomBytes(id, 10_000)));
+            for (int round = 0; round < 40; round++) {
+                fillAndDrain(machine, round * 10L, 10);
+                machine.sync();
+                awaitChecks();
+            }
+
+            assertThat(tableFiles()).isLessThanOrEqualTo(12);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    @DisabledOnOs(OS.WINDOWS)
+    void rewriteWaitsUntilACheckpointIsDeleted(@TempDir Path elsewhere) throws IOException {
+        try (var machine = withDocuments()) {
+            awaitChecks();
+            purge(machine);
+            Path checkpoint = elsewhere.resolve("checkpoint");
+            machine.checkpoint(checkpoint);
+            machine.sync();
+            awaitBackgroundWork().until(() -> !machine.storeFindings().isEmpty());
+            assertThat(machine.storeFindings()).noneMatch(HostFinding::isAlarm);
+            assertThat(tableBytes()).isGreaterThan(3_000_000);
+
+            for (Path file : TableFiles.tableFiles(checkpoint)) {
+                Files.delete(file);
+            }
+
+            awaitSpace(machine);
+            awaitBackgroundWork().until(() -> machine.storeFindings().isEmpty());
+        }
+    }
+
+    @Test
+    void checkpointCancelsARewriteAndLeavesTheStoreWritable(@TempDir Path elsewhere)
+            throws IOException {
+        try (var machine = withDocuments()) {
+            purge(machine);
+        }
+        Database database = new Database(root.resolve("db-0"), RocksSettings.defaults(), false);
+        try {
+            database.checkpoint(elsewhere.resolve("checkpoint"));
+            assertThat(database.compact(KeyRange.ALL)).isFalse();
+            assertThat(database.files().deletions()).isEqualTo(290);
+
+            database.resumeCompactions();
+            assertThat(database.compact(KeyRange.ALL)).isTrue();
+            assertThat(database.files().deletions()).isZero();
+        } finally {
+            database.close();
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void purgeOfAStoreWithSeveralLevelsIsCompactedInBoundedSteps() throws IOException {
+        int stepBytes = 1 << 20;
+        RocksSettings small =
+                RocksSettings.defaults()
+                        .withOption("write_buffer_size", "128K")
+                        .withOption("target_file_size_base", "128K")
+                        .withOption("max_bytes_for_level_base", "256K")
+                        .withOption("max_compaction_bytes", "" + stepBytes)
+                        .withOption("max_log_file_size", "100M");
+        try (var machine = new ScriptedMachine(root, small)) {
+            machine.open();
+            for (long from = 0; from < 2_000; from += 10) {
+                long first = from;
+                change(
+                        machine,
+                        10,
+                        (tx, id) -> tx.put(DOCUMENTS, first + id, randomBytes(first + id, 10_000)));
+            }
+            machine.sync();
+            change(
+                    machine,
+                    1_000,
+                    (tx, id) -> {
+                        tx.delete(DOCUMENTS, 2 * id);
+                        tx.put(QUEUE, id, "receipt");
+                    });
+            machine.sync();
+
+            awaitBackgroundWork().until(() -> tableBytes() < 11_000_000);
+            machine.run(tx -> assertThat(tx.scan(DOCUMENTS)).hasSize(1_000));
+        }
+        assertThat(
+                        Pattern.compile("\"input_data_size\": (\\d+)")
+                                .matcher(Files.readString(root.resolve("db-0/LOG"), ISO_8859_1))
+                                .results()
+                                .map(found -> Long.parseLong(found.group(1))))
+                .isNotEmpty()
+                .allMatch(input -> input < 3 * stepBytes);
     }
 
     @Test

@@ -119,11 +119,34 @@ class FullVolumeTest {
         machine.sync();
         DeletedRowsTest.awaitChecks();
         assertThat(Files.readString(volume.resolve("store/db-0/LOG"))).doesNotContain("No space");
+        assertThat(machine.storeFindings())
+                .singleElement()
+                .matches(
+                        finding -> finding.isAlarm() && finding.message().contains("deleted rows"));
 
         free();
         long freeBytes = volume.toFile().getUsableSpace();
         machine.sync();
         await().until(() -> volume.toFile().getUsableSpace() > freeBytes + (2 << 20));
+        await().until(() -> machine.storeFindings().isEmpty());
+    }
+
+    @Test
+    void purgeNeedsFreeSpaceOnlyForItsSurvivors() throws Exception {
+        machine.open();
+        LongStream.range(0, 200).forEach(this::put);
+        machine.commit(List.of());
+        machine.sync();
+        fill(10 << 20);
+        for (long id = 10; id < 200; id++) {
+            Payload key = Payload.of(id);
+            machine.run(tx -> tx.delete(key));
+            machine.run(tx -> tx.put(ScriptedMachine.TEXT, "receipt " + key, ""));
+        }
+        machine.commit(List.of());
+        machine.sync();
+
+        await().until(() -> volume.toFile().getUsableSpace() > 25 << 20);
     }
 
     /** The table files fit, and the manifest fails when it needs another page. */
