@@ -2,6 +2,7 @@ package dev.lockstep.raft.spring;
 
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedMap;
+import dev.lockstep.raft.coordination.map.Listing;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.RaftException;
 import java.lang.ref.WeakReference;
@@ -11,6 +12,7 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -18,15 +20,17 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import net.javacrumbs.shedlock.core.ClockProvider;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Decides when to delete the entries of {@link EndedLocks}. Thread-safe.
  *
- * <p>Routine sweeps keep the quota free for other writers. Some attempts to lock sweep the start of
- * the map, which is all that a short-lived instance can do. While the map is large, a timer also
- * sweeps the whole of it. A small map costs no write and no thread.
+ * <p>Routine sweeps keep the quota free for other writers. They run in the background while the map
+ * is large, and the first one at once, because the instance may be short-lived. A small map costs
+ * no write and no thread. Sweeps run one at a time, and only a lock that the quota has refused
+ * waits for one.
  *
  * <p>A routine sweep needs two clocks to agree that a lock has ended: this instance's, and the log
  * time. A full quota is swept by this instance's clock alone, because the log time may lag.
@@ -57,11 +61,14 @@ final class EndedLockSweeper {
     private final Map<String, AtomicLong> attempts = new ConcurrentHashMap<>();
 
     private final AtomicLong sweeps = new AtomicLong();
-    private final Set<String> prefixesWithTimer = ConcurrentHashMap.newKeySet();
 
-    /** Guards the pause. A monitor would pin a virtual thread for the whole sweep. */
-    private final ReentrantLock sweeping = new ReentrantLock();
+    /** The prefixes whose size is being read, or whose sweep is scheduled or running. */
+    private final Set<String> busyPrefixes = ConcurrentHashMap.newKeySet();
 
+    /** Fair, so that a refused lock waits for one scan. A monitor would pin a virtual thread. */
+    private final ReentrantLock sweeping = new ReentrantLock(true);
+
+    private volatile long scanNanos;
     private Instant pausedFrom = Instant.MIN;
     private Instant pausedUntil = Instant.MIN;
 
@@ -109,76 +116,71 @@ final class EndedLockSweeper {
     }
 
     /**
-     * Deletes at most one batch, before the first attempt to lock under a prefix and once per batch
-     * of attempts.
+     * Checks the map's size at the first attempt to lock under a prefix, and once per batch of
+     * attempts. Does not block.
      */
-    void beforeAttempt(String name) {
+    void onAttempt(String name) {
         String known = knownPrefixOf(name);
         AtomicLong count = attempts.get(known);
-        if (count == null
-                || (count.incrementAndGet() % EndedLocks.BATCH_KEYS == 0
-                        && !prefixesWithTimer.contains(known))) {
-            boolean unused = onPermittedPrefix(name, prefix -> sweepFirstPage(name, prefix));
+        if ((count == null || count.incrementAndGet() % EndedLocks.BATCH_KEYS == 0)
+                && busyPrefixes.add(known)) {
+            var unused =
+                    locks.pageAsync(known, "", EndedLocks.BATCH_KEYS)
+                            .whenComplete((page, error) -> onFirstPage(name, known, page, error));
         }
     }
 
-    private boolean sweepFirstPage(String name, String prefix) {
-        EndedLocks found = scan(prefix, EndedLocks.MAX_KEYS);
-        try {
-            found = deleteConfirmed(found.firstBatch());
-        } catch (RaftException e) {
-            if (hasReason(e, NotDone.Reason.REFUSED)) {
-                throw e;
-            }
-            LOG.debug("Could not delete the entries of ended ShedLock locks", e);
+    private void onFirstPage(
+            String name, String prefix, @Nullable Listing page, @Nullable Throwable failure) {
+        boolean isFirst = !attempts.containsKey(prefix);
+        if (page != null) {
+            attempts.putIfAbsent(prefix, new AtomicLong());
         }
-        if (found.scanned() >= EndedLocks.BATCH_KEYS) {
-            setTimer(name, prefix, 0);
-        }
-        return !found.isEmpty();
-    }
-
-    private void setTimer(String name, String prefix, long scanNanos) {
-        if (prefixesWithTimer.add(prefix)) {
-            long delayNanos = Math.max(CLOCK_MARGIN.toNanos(), TIMER_PAUSE_FACTOR * scanNanos);
-            timer.accept(() -> onTimer(name, prefix), delayNanos);
+        if (page != null ? page.more() : hasReason(failure, NotDone.Reason.REFUSED)) {
+            timer.accept(() -> onTimer(name, prefix), isFirst ? 0 : CLOCK_MARGIN.toNanos());
+        } else {
+            busyPrefixes.remove(prefix);
         }
     }
 
     private void onTimer(String name, String prefix) {
-        prefixesWithTimer.remove(prefix);
+        boolean repeats;
         try {
-            boolean unused = onPermittedPrefix(name, permitted -> sweepAll(name, permitted));
-        } catch (RaftException e) {
+            repeats = onPermittedPrefix(name, this::sweepAll);
+        } catch (RuntimeException e) {
             LOG.debug("Could not delete the entries of ended ShedLock locks", e);
-            if (!hasReason(e, NotDone.Reason.CLOSED)) {
-                setTimer(name, prefix, 0);
-            }
+            repeats = e instanceof RaftException && !hasReason(e, NotDone.Reason.CLOSED);
+        }
+        busyPrefixes.remove(prefix);
+        String known = knownPrefixOf(name);
+        if (repeats && busyPrefixes.add(known)) {
+            long delayNanos = Math.max(CLOCK_MARGIN.toNanos(), TIMER_PAUSE_FACTOR * scanNanos);
+            timer.accept(() -> onTimer(name, known), delayNanos);
         }
     }
 
-    private boolean sweepAll(String name, String prefix) {
-        long startNanos;
+    /** Returns whether the map is still large. */
+    private boolean sweepAll(String prefix) {
         EndedLocks found;
         do {
-            startNanos = System.nanoTime();
-            found = deleteConfirmed(scan(prefix, Long.MAX_VALUE));
+            sweeping.lock();
+            try {
+                long startNanos = System.nanoTime();
+                found = EndedLocks.scan(locks, prefix, ClockProvider.now().minus(CLOCK_MARGIN));
+                scanNanos = System.nanoTime() - startNanos;
+                found = found.isEmpty() ? found : found.endedBy(logTime().minus(CLOCK_MARGIN));
+                delete(found);
+            } finally {
+                sweeping.unlock();
+            }
         } while (found.oldest().size() >= EndedLocks.BATCH_KEYS);
-        if (found.scanned() >= EndedLocks.BATCH_KEYS) {
-            setTimer(name, prefix, System.nanoTime() - startNanos);
-        }
+        return found.scanned() >= EndedLocks.BATCH_KEYS;
+    }
+
+    private boolean delete(EndedLocks found) {
+        found.deleteFrom(locks);
+        sweeps.addAndGet(found.isEmpty() ? 0 : 1);
         return !found.isEmpty();
-    }
-
-    private EndedLocks scan(String prefix, long limit) {
-        return EndedLocks.scan(locks, prefix, ClockProvider.now().minus(CLOCK_MARGIN), limit);
-    }
-
-    private EndedLocks deleteConfirmed(EndedLocks found) {
-        EndedLocks confirmed =
-                found.isEmpty() ? found : found.endedBy(logTime().minus(CLOCK_MARGIN));
-        confirmed.deleteFrom(locks);
-        return confirmed;
     }
 
     /**
@@ -199,7 +201,7 @@ final class EndedLockSweeper {
         }
     }
 
-    /** Returns the number of sweeps of a full quota that have found something to delete. */
+    /** Returns the number of sweeps that have found something to delete. */
     long sweeps() {
         return sweeps.get();
     }
@@ -221,8 +223,7 @@ final class EndedLockSweeper {
                 return false;
             }
             long startNanos = System.nanoTime();
-            if (onPermittedPrefix(name, this::sweepFullQuota)) {
-                sweeps.incrementAndGet();
+            if (onPermittedPrefix(name, prefix -> delete(EndedLocks.scan(locks, prefix, start)))) {
                 return true;
             }
             pausedFrom = ClockProvider.now();
@@ -234,12 +235,6 @@ final class EndedLockSweeper {
         } finally {
             sweeping.unlock();
         }
-    }
-
-    private boolean sweepFullQuota(String prefix) {
-        EndedLocks found = EndedLocks.scan(locks, prefix, ClockProvider.now(), Long.MAX_VALUE);
-        found.deleteFrom(locks);
-        return !found.isEmpty();
     }
 
     /**
@@ -268,8 +263,9 @@ final class EndedLockSweeper {
                 .orElse("");
     }
 
-    private static boolean hasReason(RaftException e, NotDone.Reason reason) {
-        return e instanceof NotDone notDone && notDone.reason() == reason;
+    private static boolean hasReason(@Nullable Throwable failure, NotDone.Reason reason) {
+        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        return cause instanceof NotDone notDone && notDone.reason() == reason;
     }
 
     private static void throwUnlessRefused(NotDone e) {

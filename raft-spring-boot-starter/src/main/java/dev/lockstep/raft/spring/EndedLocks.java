@@ -31,15 +31,15 @@ record EndedLocks(List<Entry> oldest, long scanned) {
 
     record Entry(String name, long revision, Instant end) {}
 
-    /** Reads at most {@code limit} entries, and chooses among those that have ended by a time. */
-    static EndedLocks scan(DistributedMap locks, String prefix, Instant time, long limit) {
+    /** Reads all entries, and chooses among those that have ended by a time. */
+    static EndedLocks scan(DistributedMap locks, String prefix, Instant time) {
         PriorityQueue<Entry> oldest = new PriorityQueue<>(OLDEST_FIRST.reversed());
         long scanned = 0;
         long ended = 0;
         String after = "";
         Listing page;
         do {
-            page = locks.page(prefix, after, (int) Math.min(MAX_KEYS, limit - scanned));
+            page = locks.page(prefix, after, MAX_KEYS);
             for (KeyValue entry : page.entries()) {
                 scanned++;
                 after = entry.key();
@@ -52,7 +52,7 @@ record EndedLocks(List<Entry> oldest, long scanned) {
                     }
                 }
             }
-        } while (page.more() && scanned < limit);
+        } while (page.more());
         long chosen = ended < BATCH_KEYS ? 0 : ended / 2;
         return new EndedLocks(oldest.stream().sorted(OLDEST_FIRST).limit(chosen).toList(), scanned);
     }
@@ -67,10 +67,6 @@ record EndedLocks(List<Entry> oldest, long scanned) {
 
     boolean isEmpty() {
         return oldest.isEmpty();
-    }
-
-    EndedLocks firstBatch() {
-        return new EndedLocks(oldest.stream().limit(BATCH_KEYS).toList(), scanned);
     }
 
     EndedLocks endedBy(Instant time) {

@@ -56,7 +56,7 @@ public final class LockstepLockProvider implements ExtensibleLockProvider {
     }
 
     private Optional<SimpleLock> acquireFreeingSpace(LockConfiguration config) {
-        sweeper.beforeAttempt(config.getName());
+        sweeper.onAttempt(config.getName());
         while (true) {
             long sweeps = sweeper.sweeps();
             try {

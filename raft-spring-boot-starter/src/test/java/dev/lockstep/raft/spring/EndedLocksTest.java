@@ -24,12 +24,13 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import net.javacrumbs.shedlock.core.ClockProvider;
@@ -49,7 +50,7 @@ class EndedLocksTest {
     private static final Instant NOW = Instant.EPOCH.plus(Duration.ofDays(1));
     private static final Duration HOUR = Duration.ofHours(1);
 
-    private final Queue<Runnable> timers = new ArrayDeque<>();
+    private final BlockingQueue<Runnable> timers = new LinkedBlockingQueue<>();
 
     @TempDir Path directory;
     private ObservedCluster cluster;
@@ -120,12 +121,12 @@ class EndedLocksTest {
         LockstepLockProvider provider = withManualTimer(member);
         IntStream.range(0, 600).forEach(i -> assertThat(lock(provider, "file/" + i)).isPresent());
         setClock(NOW.plus(HOUR).plusSeconds(9));
-        timers.remove().run();
+        runTimer();
         assertThat(map.list("").entries()).hasSize(600);
 
         setClock(NOW.plus(HOUR).plusSeconds(11));
-        timers.remove().run();
-        timers.remove().run();
+        runTimer();
+        runTimer();
 
         assertThat(map.list("").entries()).hasSizeLessThan(128);
         assertThat(timers).isEmpty();
@@ -137,11 +138,9 @@ class EndedLocksTest {
         map.put("nightly", Instant.EPOCH.toString());
         IntStream.range(0, 300).forEach(i -> map.put("daily/" + i, NOW.plus(HOUR).toString()));
         fill(map, "file/");
-        int full = map.list("").entries().size();
 
         assertThat(lock(withManualTimer(member), "nightly")).isPresent();
-        assertThat(map.list("").entries()).hasSize(full - 128);
-        timers.remove().run();
+        runTimer();
 
         assertThat(map.list("file/").entries()).hasSizeLessThanOrEqualTo(128);
         assertThat(map.list("daily/").entries()).hasSize(300);
@@ -154,7 +153,7 @@ class EndedLocksTest {
         setClock(now.plus(Duration.ofDays(1)));
 
         assertThat(lock(withManualTimer(member), "other")).isPresent();
-        timers.remove().run();
+        runTimer();
 
         assertThat(map.list("held/").entries()).hasSize(300);
     }
@@ -162,13 +161,15 @@ class EndedLocksTest {
     @Test
     void fewNamesNeedNoTimerAndClosingEndsIt() {
         assertThat(lock(withManualTimer(member), "first")).isPresent();
+        await().until(() -> !member.hasStandingWork());
         assertThat(timers).isEmpty();
         fill(map, "file/");
         try (Coordination instance = Coordination.connect(member.group())) {
             assertThat(lock(withManualTimer(instance), "second")).isPresent();
+            await().until(() -> !timers.isEmpty());
         }
 
-        timers.remove().run();
+        runTimer();
 
         assertThat(timers).isEmpty();
     }
@@ -180,6 +181,31 @@ class EndedLocksTest {
         fill(map, "file/");
 
         assertThat(lock(provider, "the second, with a long name")).isPresent();
+    }
+
+    @Test
+    void firstLocksOfManyThreadsStartOneSweepAndWaitForNone() {
+        IntStream.range(0, 300).forEach(i -> map.put("file/" + i, Instant.EPOCH.toString()));
+        List<Long> delays = new CopyOnWriteArrayList<>();
+        var provider = new LockstepLockProvider(member, (task, nanos) -> delays.add(nanos));
+
+        IntStream.range(0, 50)
+                .mapToObj(
+                        i ->
+                                CompletableFuture.supplyAsync(
+                                        () -> lock(provider, "job/" + i),
+                                        task -> new Thread(task).start()))
+                .toList()
+                .forEach(taken -> assertThat(taken.join()).isPresent());
+
+        await().until(() -> !member.hasStandingWork());
+        assertThat(delays).containsExactly(0L);
+        assertThat(map.list("file/").entries()).hasSize(300);
+    }
+
+    private void runTimer() {
+        await().until(() -> !timers.isEmpty());
+        timers.remove().run();
     }
 
     private LockstepLockProvider withManualTimer(Coordination instance) {
@@ -260,12 +286,12 @@ class EndedLocksTest {
                         Coordination.connect(client.group(Coordination.DEFAULT_GROUP))) {
             LockstepLockProvider provider = withManualTimer(remote);
             assertThat(lock(provider, "orders/nightly")).isPresent();
-            timers.remove().run();
+            runTimer();
             assertThat(map.list("orders/file/").entries()).hasSizeLessThanOrEqualTo(128);
             fill(map, "reports/file/");
             timers.clear();
             assertThat(lock(provider, "reports/nightly")).isPresent();
-            timers.remove().run();
+            runTimer();
             assertThat(map.list("reports/file/").entries()).hasSizeLessThanOrEqualTo(128);
         }
 
