@@ -6,14 +6,13 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * An atomic change to a group's membership (§4.3). Steps name nodes; the leader determines the
- * replica and incarnation on each.
+ * A change to a group's membership, whose steps take effect together (§4.3). Steps name nodes; the
+ * leader determines the replica and incarnation on each.
  *
- * <p>A change that adds voters and removes or demotes running ones first adds the new voters as
- * learners. Once they are ready, it promotes and removes together. If the call would time out
- * before that, the change goes ahead only if a majority of the former voters remains, and no new
- * voter has halted or differs. Otherwise it fails, the learners stay, and the same change can be
- * repeated.
+ * <p>A change that adds voters and removes or demotes running ones is the exception. It first adds
+ * the new voters, and takes its other steps once they vote. If the call would time out before that,
+ * the change goes ahead only if a majority of the voters remains, and no new voter has halted or
+ * differs. Otherwise it fails, the new voters stay, and the same change can be repeated.
  *
  * @param steps one or more steps, each for a different node
  * @param expected the {@link Configuration#index} that must be current for the change to be

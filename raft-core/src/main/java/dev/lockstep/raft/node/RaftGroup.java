@@ -311,9 +311,8 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
     }
 
     /**
-     * Changes the group's membership atomically (chapter 4 of the Raft dissertation). This method
-     * can be called on any replica, including one that is not yet a member; the leader makes the
-     * change.
+     * Changes the group's membership (chapter 4 of the Raft dissertation). This method can be
+     * called on any replica, including one that is not yet a member; the leader makes the change.
      *
      * <p>A node being added must be running, have this group open, and list hosts of the group
      * among its peers. Those hosts need not list the new node. The change waits until the new node
@@ -324,6 +323,12 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      * {@link #awaitVoter} to wait for the promotion, and {@link #promotionWaits} to see what delays
      * it. A {@linkplain MembershipChange.Action#PROMOTE promote} step waits for that comparison
      * only as long as the timeout allows.
+     *
+     * <p>The steps take effect together or not at all, with one exception. A change that adds
+     * voters and also removes or demotes running ones adds them first, and waits for their votes.
+     * If it then fails, they stay and are still promoted; the same change can be repeated. A
+     * removal that would leave no majority of the voters waits for running nodes that are about to
+     * vote, and goes ahead shortly before its timeout.
      *
      * @param change the steps to apply
      * @return a future that completes with the resulting configuration once it is committed. It

@@ -133,8 +133,12 @@ public final class Reconfiguration {
                         node -> recentNonMember(node, current.membership()),
                         node -> nonMembers.on(node, current.membership()),
                         learner -> learners.request(learner, skipsComparison));
+        List<Configurations.At> attempts = VoterSwap.attempts(change, configurations);
+        boolean isExpected =
+                change.expected() == MembershipChange.ANY
+                        || attempts.stream().anyMatch(at -> at.index() == change.expected());
         String refusal =
-                isExpected(change) ? plan.refusal(VoterSwap.stepsOf(change)) : stale(change);
+                isExpected ? plan.refusal(VoterSwap.stepsLeft(change, attempts)) : stale(change);
         if (refusal != null) {
             outbox.add(
                     new Effect.ChangeRefused(
@@ -144,23 +148,20 @@ public final class Reconfiguration {
                                     || change.steps().stream().anyMatch(this::awaitsMeasurement)));
             return;
         }
-        VoterSwap swap = new VoterSwap(current.membership(), plan.target(), followers, learners);
-        if (swap.isNeeded()) {
-            attempt(id, swap, skipsComparison);
-        } else {
+        VoterSwap swap =
+                new VoterSwap(change, current.membership(), plan.target(), followers, learners);
+        refusal = swap.isNeeded() ? swap.refusal() : null;
+        if (refusal != null) {
+            outbox.add(new Effect.ChangeRefused(id, refusal, false));
+        } else if (!swap.isNeeded()
+                || swap.mayProceed(skipsComparison && quorumMissing(plan.target()) == null)) {
             begin(id, plan.target());
+        } else {
+            outbox.add(new Effect.ChangeRefused(id, swap.describeWait(), true));
+            if (!swap.prepared().equals(current.membership())) {
+                append(swap.prepared());
+            }
         }
-    }
-
-    private boolean isExpected(MembershipChange change) {
-        Configurations.At current = configurations.current();
-        Configurations.At previous = configurations.previous();
-        return change.expected() == MembershipChange.ANY
-                || change.expected() == current.index()
-                || (previous != null
-                        && change.expected() == previous.index()
-                        && VoterSwap.isPrepared(
-                                change, previous.membership(), current.membership()));
     }
 
     private String stale(MembershipChange change) {
@@ -170,23 +171,6 @@ public final class Reconfiguration {
                 + change.expected()
                 + ": "
                 + configurations.membership();
-    }
-
-    private void attempt(long id, VoterSwap swap, boolean isAtDeadline) {
-        String refusal = swap.refusal();
-        if (refusal != null) {
-            outbox.add(new Effect.ChangeRefused(id, refusal, false));
-        } else if (swap.isReady()
-                || (isAtDeadline
-                        && swap.mayProceedEarly()
-                        && quorumMissing(swap.target()) == null)) {
-            begin(id, swap.target());
-        } else {
-            outbox.add(new Effect.ChangeRefused(id, swap.describeWait(), true));
-            if (!swap.prepared().equals(configurations.membership())) {
-                append(swap.prepared());
-            }
-        }
     }
 
     /**

@@ -1,10 +1,12 @@
 package dev.lockstep.raft.core.membership;
 
+import dev.lockstep.raft.core.log.Configurations;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.progress.ProgressTracker;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.MembershipChange.Action;
+import dev.lockstep.raft.model.MembershipChange.Step;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.ReplicaId;
@@ -12,16 +14,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt at a change that adds voters and takes the vote from others. A new voter starts as a
- * learner, so the removals would take effect first, and could leave a single copy. The leader
- * therefore adds the newcomers as learners, and refuses the change until it can promote and remove
- * together. The requester repeats the change, so no leader has to remember it.
+ * One attempt at a change that takes votes away while other replicas are about to get theirs. Its
+ * removals would take effect first, and could leave a single copy. The leader therefore adds the
+ * change's newcomers as joining, and refuses the rest until they vote. The requester repeats the
+ * change, so no leader has to remember it, and the newcomers get their votes without the requester.
  *
- * <p>The change does not wait if it removes only a minority that does not respond, or for a
- * witness, which holds no copy.
+ * <p>A change that would leave no majority of the voters also waits for other running joiners,
+ * until the requester's deadline. No change waits if it removes only a minority that does not
+ * respond, or for a witness, which holds no copy.
  */
 public final class VoterSwap {
     private final Membership current;
@@ -29,11 +33,14 @@ public final class VoterSwap {
     private final ProgressTracker followers;
     private final Learners learners;
 
-    /** The future full voters on nodes that have no other member. */
+    /** The future full voters that this change adds, on nodes that have no other member. */
     private final List<ReplicaId> newcomers = new ArrayList<>();
 
     /** The future full voters that cannot be added before their predecessors have left. */
     private final List<ReplicaId> replacements = new ArrayList<>();
+
+    /** The newcomers, and the other joiners that the change waits for. */
+    private final List<ReplicaId> awaited = new ArrayList<>();
 
     /**
      * Examines a change.
@@ -41,61 +48,101 @@ public final class VoterSwap {
      * @param planned the membership after all steps, in which the new voters are joining
      */
     VoterSwap(
-            Membership current, Membership planned, ProgressTracker followers, Learners learners) {
+            MembershipChange change,
+            Membership current,
+            Membership planned,
+            ProgressTracker followers,
+            Learners learners) {
         this.current = current;
         this.planned = planned;
         this.followers = followers;
         this.learners = learners;
         for (ReplicaId joiner : planned.joining()) {
-            if (!joiner.isWitness() && !current.joining().contains(joiner)) {
-                (replacesMember(joiner) ? replacements : newcomers).add(joiner);
+            if (joiner.isWitness()) {
+                continue;
+            }
+            if (newNodes(change).contains(joiner.node())) {
+                newcomers.add(joiner);
+                awaited.add(joiner);
+            } else if (!current.contains(joiner)) {
+                replacements.add(joiner);
+            } else if (mayWait(change) && !keepsMajority() && !hasFailed(joiner)) {
+                awaited.add(joiner);
             }
         }
     }
 
-    /** Returns whether a change has the steps of a swap, whatever the members are. */
-    public static boolean isRequested(MembershipChange change) {
-        return !newNodes(change).isEmpty()
-                && change.steps().stream()
-                        .map(MembershipChange.Step::action)
-                        .anyMatch(action -> action == Action.REMOVE || action == Action.DEMOTE);
+    /** Returns whether a change has steps that may wait for joiners, whatever the members are. */
+    public static boolean mayWait(MembershipChange change) {
+        return !leavingNodes(change).isEmpty()
+                && (nodes(change, Action.PROMOTE).isEmpty() || !newNodes(change).isEmpty());
     }
 
-    private static List<NodeId> newNodes(MembershipChange change) {
+    /** Returns the new voters of a change that also takes votes away. */
+    public static List<NodeId> newNodes(MembershipChange change) {
+        return leavingNodes(change).isEmpty()
+                ? List.of()
+                : nodes(change, Action.ADD_VOTER, Action.JOIN);
+    }
+
+    private static List<NodeId> leavingNodes(MembershipChange change) {
+        return nodes(change, Action.REMOVE, Action.DEMOTE);
+    }
+
+    private static List<NodeId> nodes(MembershipChange change, Action... actions) {
         return change.steps().stream()
-                .filter(step -> step.action() == Action.ADD_VOTER || step.action() == Action.JOIN)
-                .map(MembershipChange.Step::node)
+                .filter(step -> List.of(actions).contains(step.action()))
+                .map(Step::node)
                 .toList();
     }
 
-    /** Returns the steps to take. A swap's earlier attempt may have added its learners. */
-    static List<MembershipChange.Step> stepsOf(MembershipChange change) {
-        if (!isRequested(change)) {
-            return change.steps();
+    /**
+     * Returns the current configuration, and the earlier ones in which the same change may have
+     * been attempted: since then, only the replicas that it waits for were added or promoted.
+     */
+    static List<Configurations.At> attempts(MembershipChange change, Configurations known) {
+        return known.history()
+                .takeWhile(at -> hasOnlyWaited(change, at.membership(), known.membership()))
+                .toList();
+    }
+
+    private static boolean hasOnlyWaited(MembershipChange change, Membership then, Membership now) {
+        long leaving =
+                then.voters().stream()
+                        .map(ReplicaId::node)
+                        .filter(leavingNodes(change)::contains)
+                        .count();
+        boolean awaitsJoiners = 2 * leaving >= then.voters().size();
+        Predicate<ReplicaId> isAsExpected =
+                each ->
+                        newNodes(change).contains(each.node())
+                                || (awaitsJoiners && then.joining().contains(each))
+                                || (then.contains(each)
+                                        && then.voters().contains(each)
+                                                == now.voters().contains(each)
+                                        && then.joining().contains(each)
+                                                == now.joining().contains(each));
+        return then.replicas().stream().allMatch(now::contains)
+                && now.voters().containsAll(then.voters())
+                && now.replicas().stream().allMatch(isAsExpected);
+    }
+
+    /** Returns the steps that earlier attempts have left. A leader of 0.8 adds plain learners. */
+    static List<Step> stepsLeft(MembershipChange change, List<Configurations.At> attempts) {
+        List<NodeId> added =
+                attempts.stream()
+                        .flatMap(at -> at.membership().joining().stream())
+                        .map(ReplicaId::node)
+                        .toList();
+        List<Step> left = new ArrayList<>();
+        for (Step step : change.steps()) {
+            if (!newNodes(change).contains(step.node())) {
+                left.add(step);
+            } else if (!added.contains(step.node())) {
+                left.add(new Step(Action.ADD_VOTER, step.node()));
+            }
         }
-        return change.steps().stream()
-                .map(
-                        step ->
-                                step.action() == Action.JOIN
-                                        ? new MembershipChange.Step(Action.ADD_VOTER, step.node())
-                                        : step)
-                .toList();
-    }
-
-    /** Returns whether a membership differs from an earlier one only by a swap's learners. */
-    static boolean isPrepared(MembershipChange change, Membership earlier, Membership now) {
-        List<ReplicaId> others = new ArrayList<>(now.learners());
-        others.removeIf(each -> newNodes(change).contains(each.node()) && !earlier.contains(each));
-        return isRequested(change)
-                && now.voters().equals(earlier.voters())
-                && now.outgoing().equals(earlier.outgoing())
-                && now.joining().equals(earlier.joining())
-                && others.equals(earlier.learners());
-    }
-
-    private boolean replacesMember(ReplicaId replica) {
-        ReplicaId member = current.on(replica.node());
-        return member != null && !member.equals(replica);
+        return left;
     }
 
     /**
@@ -103,7 +150,7 @@ public final class VoterSwap {
      * voters that the majority needs count as running, because nothing commits until they return.
      */
     boolean isNeeded() {
-        return !(newcomers.isEmpty() && replacements.isEmpty())
+        return !(awaited.isEmpty() && replacements.isEmpty())
                 && current.voters().stream()
                         .filter(voter -> !planned.voters().contains(voter))
                         .filter(voter -> !isReplaced(voter))
@@ -131,7 +178,7 @@ public final class VoterSwap {
                 return "learner " + newcomer + " " + PromotionWait.DIFFERS.description();
             }
         }
-        return replacements.isEmpty() || isMajority(planned.voters().size() + newcomers.size())
+        return replacements.isEmpty() || isMajority(planned.voters().size() + awaited.size())
                 ? null
                 : "too few voters would remain until "
                         + replacements
@@ -143,65 +190,51 @@ public final class VoterSwap {
         return 2 * voters > current.voters().size();
     }
 
-    /** Returns whether all newcomers may vote now, and has the others compared. */
-    boolean isReady() {
-        return newcomers.stream().filter(this::mayVote).toList().equals(newcomers);
+    /** Returns whether the change may be made now, although its joiners may have no votes yet. */
+    boolean mayProceed(boolean isAtDeadline) {
+        return awaited.isEmpty()
+                || (isAtDeadline
+                        && (newcomers.isEmpty() || keepsMajority())
+                        && newcomers.stream().noneMatch(this::hasFailed));
     }
 
-    private boolean mayVote(ReplicaId newcomer) {
-        return current.contains(newcomer) && learners.request(newcomer, false) == null;
-    }
-
-    /** Returns whether a requester at its deadline may leave the other newcomers joining. */
-    boolean mayProceedEarly() {
-        return keepsMajority() && newcomers.stream().noneMatch(this::hasFailed);
-    }
-
-    private boolean hasFailed(ReplicaId newcomer) {
-        return learners.hasDiffered(newcomer) || isHalted(newcomer);
+    private boolean hasFailed(ReplicaId joiner) {
+        return learners.hasDiffered(joiner) || isHalted(joiner);
     }
 
     /** A halted replica is silent, and its host may have exited. */
-    private boolean isHalted(ReplicaId newcomer) {
-        Progress learner = current.contains(newcomer) ? followers.of(newcomer) : null;
+    private boolean isHalted(ReplicaId joiner) {
+        Progress learner = current.contains(joiner) ? followers.of(joiner) : null;
         return learner != null && !followers.hasRespondedLately(learner);
     }
 
-    /** Returns the planned membership, in which the newcomers that are ready vote. */
-    Membership target() {
-        List<ReplicaId> ready = newcomers.stream().filter(this::mayVote).toList();
-        Predicate<ReplicaId> waits = each -> !ready.contains(each);
-        List<ReplicaId> voters = new ArrayList<>(planned.voters());
-        voters.addAll(ready);
+    /** Returns the current membership with all newcomers as joining. */
+    Membership prepared() {
         return new Membership(
-                voters,
+                current.voters(),
                 List.of(),
-                planned.learners().stream().filter(waits).toList(),
-                planned.joining().stream().filter(waits).toList());
+                withNewcomers(current.learners()),
+                withNewcomers(current.joining()));
     }
 
-    /** Returns the current membership with all newcomers as learners that are not promoted. */
-    Membership prepared() {
-        List<ReplicaId> all = new ArrayList<>(current.learners());
-        newcomers.stream().filter(each -> !current.contains(each)).forEach(all::add);
-        return new Membership(current.voters(), List.of(), all, current.joining());
+    private List<ReplicaId> withNewcomers(List<ReplicaId> replicas) {
+        return Stream.concat(replicas.stream(), newcomers.stream()).distinct().toList();
     }
 
     /** Describes the wait for a requester whose deadline passes. */
     String describeWait() {
-        return newcomers.stream()
-                        .filter(each -> !mayVote(each))
+        return awaited.stream()
                         .map(each -> "learner " + each + " " + describeWait(each))
                         .collect(Collectors.joining("; "))
-                + ". The new voters were added as learners, and go on catching up. Keep the present"
-                + " voters, and repeat the same call once the learners are ready";
+                + ". The new voters were added as learners, and get their votes once they are"
+                + " ready. Keep the present voters until then, and repeat the call";
     }
 
-    private String describeWait(ReplicaId newcomer) {
-        PromotionWait wait = learners.reasonToWait(newcomer);
-        if (isHalted(newcomer) || wait == null) {
+    private String describeWait(ReplicaId joiner) {
+        PromotionWait wait = learners.reasonToWait(joiner);
+        if (isHalted(joiner)) {
             return "does not respond, so check whether it has halted";
         }
-        return wait.description();
+        return wait == null ? "is about to get its vote" : wait.description();
     }
 }

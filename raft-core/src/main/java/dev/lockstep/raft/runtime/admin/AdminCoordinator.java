@@ -147,7 +147,7 @@ public final class AdminCoordinator {
         long replyNanos = replica.options().proposalTimeout().toNanos() / REPLY_MARGIN_DIVISOR;
         long marginNanos = Math.min(replica.options().electionTimeout().toNanos(), replyNanos);
         Pending added = changes().add(id, change, waiter, untilNanos - marginNanos);
-        if (skipsComparisonAtDeadline || added.isSwap()) {
+        if (skipsComparisonAtDeadline || added.mayAwaitJoiners()) {
             // Attempts are a heartbeat apart, and another margin is left for repeating the last.
             long pauseNanos = replica.options().heartbeatInterval().toNanos();
             added.skipsComparisonAtNanos = added.retryUntilNanos - marginNanos - pauseNanos;

@@ -92,7 +92,8 @@ final class PendingChanges {
 
         /** Returns the request to send to a leader now. */
         PeerRequest.Change nextRequest() {
-            return new PeerRequest.Change(id, change, skipsComparison || !(promotes() || isSwap()));
+            return new PeerRequest.Change(
+                    id, change, skipsComparison || !(promotes() || mayAwaitJoiners()));
         }
 
         /** Returns whether a comparison delayed the last attempt, and must not delay the next. */
@@ -101,7 +102,7 @@ final class PendingChanges {
                     && skipsComparisonAtNanos != null
                     && nowNanos - skipsComparisonAtNanos >= 0
                     && !waiter.future().isDone()
-                    && (isSwap() || ChangeRefusal.of(refusal) == ChangeRefusal.COMPARING);
+                    && (mayAwaitJoiners() || ChangeRefusal.of(refusal) == ChangeRefusal.COMPARING);
         }
 
         boolean promotes() {
@@ -109,8 +110,8 @@ final class PendingChanges {
                     .anyMatch(step -> step.action() == MembershipChange.Action.PROMOTE);
         }
 
-        boolean isSwap() {
-            return VoterSwap.isRequested(change);
+        boolean mayAwaitJoiners() {
+            return VoterSwap.mayWait(change);
         }
 
         boolean mayRetry(long nowNanos) {
@@ -210,7 +211,7 @@ final class PendingChanges {
             return;
         }
         List<ReplicaId> joining = configuration.membership().joining();
-        if (pending.skipsComparison && pending.isSwap() && !joining.isEmpty()) {
+        if (pending.skipsComparison && pending.mayAwaitJoiners() && !joining.isEmpty()) {
             LOG.warn(
                     "{}: the change {} did not wait until {} could vote, so the group has fewer"
                             + " voters for now. Wait for awaitVoter before you stop a host or"
@@ -226,9 +227,11 @@ final class PendingChanges {
     void refused(long id, String reason) {
         postponed(id, reason);
         Pending pending = waiting.get(id);
-        boolean mayHaveAddedLearners = pending != null && pending.isSwap();
-        String unchanged = mayHaveAddedLearners ? "the voters were" : "the membership was";
-        notDone(id, unchanged + " not changed: " + reason);
+        boolean mayHaveAdded = pending != null && !VoterSwap.newNodes(pending.change).isEmpty();
+        notDone(
+                id,
+                (mayHaveAdded ? "no voter was removed: " : "the membership was not changed: ")
+                        + reason);
     }
 
     /** Fails the change. The outcome is unknown if an earlier attempt may have succeeded. */

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -144,7 +145,7 @@ class VoterSwapSimulationTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"n1", "n2", "n3", "n4"})
-    void newVotersGetTheirVotesAsTheOldOnesLeave(String caller) {
+    void newVotersGetTheirVotesBeforeTheOldOnesLeave(String caller) {
         start(3, 1);
         restoreMillis = 3_000;
         long index = group.onLeader().members().index();
@@ -176,11 +177,13 @@ class VoterSwapSimulationTest {
 
         assertThatThrownBy(request(caller, change)::join)
                 .hasCauseInstanceOf(NotDone.class)
-                .hasMessageContainingAll("voters were not changed", "as learners", "repeat");
+                .hasMessageContainingAll("no voter was removed", "as learners", "repeat");
         assertThat(names(members().voters())).containsExactly("n1", "n2", "n3");
         group.onLeader().snapshot().join();
         pass(10_000);
-        assertThat(names(members().learners())).containsExactly("n4", "n5");
+        assertThat(names(members().voters())).containsExactly("n1", "n2", "n3", "n4", "n5");
+        group.onLeader().propose(Payload.EMPTY).join();
+        group.onLeader().snapshot().join();
 
         assertThat(names(request(caller, change).join().membership().voters()))
                 .containsExactly("n3", "n4", "n5");
@@ -291,6 +294,84 @@ class VoterSwapSimulationTest {
 
         assertThatThrownBy(call::join).hasMessageContaining("not the expected");
         assertThat(names(members().voters())).containsExactly("n1", "n2", "n3");
+    }
+
+    /** Sends what the members lack, as a controller does, and returns whether it succeeded. */
+    private boolean setMembers(String caller, List<String> wanted) {
+        Configuration now = group.on(caller).members();
+        List<String> present = names(now.membership().replicas());
+        var change = MembershipChange.builder().expecting(now.index());
+        wanted.stream().filter(node -> !present.contains(node)).forEach(change::addVoter);
+        present.stream().filter(node -> !wanted.contains(node)).forEach(change::remove);
+        return request(caller, change.build()).handle((made, failure) -> failure == null).join();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"n1, 14000, 3", "n3, 14000, 3", "n1, 40000, 1", "n3, 40000, 1"})
+    void removalsThatAControllerRepeatsWaitWithinTheirTimeout(
+            String caller, long millis, int fewest) {
+        start(3, 1);
+        restoreMillis = millis;
+        List<String> wanted = List.of(caller, cluster.add(), cluster.add());
+
+        assertThat(setMembers(caller, wanted)).isFalse();
+        assertThat(setMembers(caller, wanted)).isTrue();
+        pass(40_000);
+
+        assertThat(names(members().voters())).isEqualTo(wanted);
+        assertThat(fewestVoters).isEqualTo(fewest);
+    }
+
+    @Test
+    void newcomersVoteAlthoughTheCallerHasGone() {
+        start(3, 1);
+        restoreMillis = 3_000;
+        var unused = request("n3", swap("n1", "n2").build());
+        pass(1_500);
+
+        cluster.kill("n3");
+        pass(10_000);
+
+        assertThat(names(members().voters())).containsExactly("n1", "n2", "n3", "n4", "n5");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"HALTS, n2 n3", "DIFFERS, n2 n3", "NONE, n2"})
+    void failedJoinerDelaysNoRemovalAndRunningOneNoneOfAMinority(Flaw next, String leaving) {
+        start(3, 1);
+        restoreMillis = next == Flaw.NONE ? 60_000 : 0;
+        flaw = next;
+        request("n1", MembershipChange.builder().addVoter(cluster.add()).build()).join();
+        pass(5_000);
+        var change = MembershipChange.builder();
+        List.of(leaving.split(" ")).forEach(change::remove);
+
+        var call = request("n1", change.build());
+        pass(500);
+
+        assertThat(call).isCompleted();
+    }
+
+    @Test
+    void swapForAVoterThatItHasNotAddedIsRefused() {
+        start(3, 1);
+
+        var call = request("n1", MembershipChange.builder().addVoter("n3").remove("n2").build());
+
+        assertThatThrownBy(call::join).hasMessageContaining("already a member");
+        assertThat(names(members().voters())).containsExactly("n1", "n2", "n3");
+    }
+
+    @Test
+    void removalOfItsNewcomerFailsAGuardedSwap() {
+        start(3, 1);
+        restoreMillis = 15_000;
+        var call = request("n3", swap("n2").expecting(group.onLeader().members().index()).build());
+        pass(1_000);
+
+        request("n1", MembershipChange.builder().remove("n4").build()).join();
+
+        assertThatThrownBy(call::join).hasMessageContaining("not the expected");
     }
 
     @Test
