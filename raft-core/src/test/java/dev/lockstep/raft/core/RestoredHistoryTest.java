@@ -236,13 +236,9 @@ class RestoredHistoryTest {
 
         later.start();
         world.connectAll();
-        // Its writes are lost, so it must not go on while the successor waits for n3.
-        world.run(50);
+        world.settle();
 
         assertThat(lost.core().role()).isEqualTo(Role.HALTED);
-        assertThat(world.leaders()).as("n3 may hold the original group").isEmpty();
-        world.settle();
-        world.settle();
         assertThat(world.leaders()).containsExactly(later);
     }
 
@@ -258,11 +254,10 @@ class RestoredHistoryTest {
         later.receivesNothing = true;
 
         later.start();
-        world.run(50);
+        world.settle();
+        world.settle();
 
         assertThat(lost.core().role()).isEqualTo(Role.HALTED);
-        world.settle();
-        world.settle();
         assertThat(world.leaders()).containsExactly(later);
     }
 
@@ -301,11 +296,11 @@ class RestoredHistoryTest {
     }
 
     @RepeatedTest(SEEDS)
-    void lostRestoreYieldsToAHostThatWaitsToJoinItsSuccessor() {
+    void lostRestoreYieldsToItsSuccessorButNotToAHostThatWaitsToJoinIt() {
         Host lost = restore(2);
         lost.isolated = true;
         Host later = restoreFromBackupOf(lost, 1);
-        Host waiting = startEmpty(3);
+        startEmpty(3);
         world.settle();
         world.settle();
         assertThat(world.leaders()).hasSize(2);
@@ -315,8 +310,59 @@ class RestoredHistoryTest {
         world.connectAll();
         world.settle();
 
+        assertThat(lost.core().fault()).isNull();
+
+        later.isolated = false;
+        world.connectAll();
+        world.settle();
+
         assertThat(world.leaders()).containsExactly(later);
-        assertThat(waiting.core().fault()).isNull();
+    }
+
+    @RepeatedTest(SEEDS)
+    void newRestoreThatListsOnlyItselfWaitsForOthersToConnect(RepetitionInfo repetition) {
+        world = new HistoryWorld(repetition.getCurrentRepetition(), 1);
+        Host first = restore(2);
+        world.settle();
+        world.settle();
+        world.disconnectAll();
+        Host second = restore(1);
+        world.run(200);
+
+        world.connectAll();
+        world.settle();
+
+        assertThat(second.hasLed).isFalse();
+        assertThat(world.leaders()).containsExactly(first);
+    }
+
+    @RepeatedTest(SEEDS)
+    void restoreThatHasLedRestartsAsFastAsAnySoleVoter() {
+        Host first = restore(2);
+        world.settle();
+        world.settle();
+
+        first.crash();
+        first.start();
+        world.run(250); // the election timer, for the listed hosts that are down
+
+        assertThat(world.leaders()).containsExactly(first);
+    }
+
+    @RepeatedTest(SEEDS)
+    void restoreThatHasLedDoesNotWaitForOneThatStartsWithIt() {
+        Host first = restore(2);
+        world.settle();
+        world.settle();
+        first.crash();
+
+        Host unused = restore(1);
+        first.start();
+        world.settle();
+        world.settle();
+
+        assertThat(unused.hasLed).isFalse();
+        assertThat(world.leaders()).containsExactly(first);
     }
 
     @RepeatedTest(SEEDS)

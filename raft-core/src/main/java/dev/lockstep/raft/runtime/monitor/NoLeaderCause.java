@@ -47,7 +47,7 @@ public final class NoLeaderCause {
                     + ", and only one restore can serve. Nothing was erased. Keep the host that has"
                     + " accepted writes, or else any with the newest backup. Stop all the others, run"
                     + " 'lockstep storage drop-group' for this group on each, and only then start"
-                    + " them again. If they are gone for good, restart this host";
+                    + " them again";
         }
         Membership members = configuration.membership();
         List<NodeId> voters = members.voters().stream().map(ReplicaId::node).toList();
