@@ -9,6 +9,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The uncommitted changes to a database, and the apply thread's reads of its committed rows. */
@@ -121,10 +122,12 @@ final class Batch implements RowSource {
         }
     }
 
-    /** Returns the rows that are known to be unreadable. Thread-safe. */
+    /** Returns the findings about unreadable and deleted rows. Thread-safe. */
     List<HostFinding> findings() {
         CheckedTables tables = checked;
-        return tables == null ? List.of() : tables.findings();
+        List<HostFinding> found = tables == null ? List.of() : tables.findings();
+        return Stream.concat(found.stream(), Stream.ofNullable(database.compactor().finding))
+                .toList();
     }
 
     /**

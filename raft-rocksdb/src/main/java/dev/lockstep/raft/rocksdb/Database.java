@@ -286,9 +286,12 @@ final class Database {
                                 + db.getLongProperty("rocksdb.num-deletes-imm-mem-tables"));
     }
 
-    /** RocksDB ends a step of a compaction with the file that takes it over its limit. */
-    long maxStepBytes() throws IOException {
-        return call(options::maxCompactionBytes) * 2;
+    /** Bounds what a step of a compaction writes. Pinned versions keep the deleted rows too. */
+    long maxStepOutput(long keptBytes) throws IOException {
+        long set = call(options.family::maxCompactionBytes);
+        // A step ends with the file that takes it over the limit, which is 25 files by default.
+        long step = 2 * (set > 0 ? set : 25 * call(options.family::targetFileSizeBase));
+        return snapshots.isEmpty() ? Math.min(step, keptBytes) : step;
     }
 
     /** Lets compactions run until the next checkpoint. */
@@ -296,13 +299,15 @@ final class Database {
         run(() -> options.compaction.setCanceled(false));
     }
 
-    /** Compacts a range in steps, between RocksDB's own. Returns false if it was cancelled. */
-    boolean compact(KeyRange keys) throws IOException {
+    /** Compacts ranges in steps, between RocksDB's own. Returns false if it was cancelled. */
+    boolean compact(List<KeyRange> ranges) throws IOException {
         return call(
                 compacting,
                 () -> {
                     try {
-                        db.compactRange(rows, keys.from(), keys.to(), options.compaction);
+                        for (KeyRange keys : ranges) {
+                            db.compactRange(rows, keys.from(), keys.to(), options.compaction);
+                        }
                         return true;
                     } catch (RocksDBException e) {
                         if (options.compaction.canceled()) {
@@ -458,10 +463,6 @@ final class Database {
         return writer.stoppedNanos();
     }
 
-    boolean hasPinnedRows() {
-        return !snapshots.isEmpty();
-    }
-
     RowSource latest() {
         return new Version(null);
     }
@@ -564,7 +565,6 @@ final class Database {
             if (!closed) {
                 closed = true;
                 snapshots.forEach(db::releaseSnapshot);
-                options.compaction.setCanceled(true);
                 db.cancelAllBackgroundWork(false);
                 compacting.lock(); // waits until the cancelled compaction has ended
                 try {

@@ -22,8 +22,7 @@ final class DatabaseOptions implements AutoCloseable {
     final CompactRangeOptions compaction =
             new CompactRangeOptions()
                     .setExclusiveManualCompaction(false)
-                    .setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized)
-                    .setCanceled(false);
+                    .setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized);
     private final BloomFilter filter = new BloomFilter(10);
     private final RocksMemory memory;
 
@@ -87,12 +86,6 @@ final class DatabaseOptions implements AutoCloseable {
                 .setTableFormatConfig(tables)
                 .setMemtableWholeKeyFiltering(true)
                 .setArenaBlockSize(16 << 10); // the least that a group takes from the budget
-    }
-
-    /** Returns the limit in effect, which by default is 25 files. */
-    long maxCompactionBytes() {
-        long set = family.maxCompactionBytes();
-        return set > 0 ? set : 25 * family.targetFileSizeBase();
     }
 
     @Override

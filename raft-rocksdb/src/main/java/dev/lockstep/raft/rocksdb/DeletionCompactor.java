@@ -1,16 +1,15 @@
 package dev.lockstep.raft.rocksdb;
 
 import dev.lockstep.raft.model.HostFinding;
-import dev.lockstep.raft.rocksdb.StoredFiles.File;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Compacts deleted rows away once they waste a third of what that compaction would read. They waste
@@ -33,32 +32,26 @@ final class DeletionCompactor {
     /** A write buffer and a segment of the Raft log, which may share the volume. */
     private static final long RESERVE_BYTES = 128 << 20;
 
-    /** A file costs a descriptor. At this weight, 21 stranded files pay for one full file. */
-    private static final long STRANDED_FILE_BYTES = 1 << 20;
-
-    /** Nothing signals the end of a checkpoint, and each later sync may be that of the next one. */
-    private static final long RETRY_SECONDS = 5;
-
-    private static final Logger LOG = LoggerFactory.getLogger(RocksStateMachine.class);
-
-    private static final HostFinding PINNED =
-            HostFinding.ok(
-                    "disk", "deleted rows stay until a checkpoint no longer links their files");
+    private static final String REMEDY =
+            "Enlarge the volume or delete more rows, and take a snapshot";
 
     /** One thread for all stores, like RocksDB's own for compactions. It ends when it is idle. */
-    private static final ScheduledThreadPoolExecutor THREAD =
-            new ScheduledThreadPoolExecutor(
+    private static final Executor THREAD =
+            new ThreadPoolExecutor(
+                    0,
                     1,
+                    0,
+                    TimeUnit.SECONDS,
+                    new LinkedBlockingQueue<>(),
                     task -> {
                         Thread thread = new Thread(null, task, "lockstep-store-compact", 0, false);
                         thread.setDaemon(true);
                         return thread;
                     });
 
-    static {
-        THREAD.setKeepAliveTime(100, TimeUnit.MILLISECONDS);
-        THREAD.allowCoreThreadTimeOut(true);
-    }
+    /** Nothing signals the end of a checkpoint, and each later sync may be that of the next one. */
+    private static final Executor LATER =
+            CompletableFuture.delayedExecutor(5, TimeUnit.SECONDS, THREAD);
 
     private final Database database;
     private final AtomicBoolean isDiskCheckQueued = new AtomicBoolean();
@@ -66,8 +59,8 @@ final class DeletionCompactor {
     /** Scans may force one flush between two syncs, because flushes cause compactions. */
     private final AtomicBoolean mayFlushForScans = new AtomicBoolean(true);
 
-    /** Why the last check of the disk could not compact. */
-    private volatile @Nullable HostFinding obstacle;
+    /** Set while deleted rows stay for lack of free space. */
+    volatile @Nullable HostFinding finding;
 
     private DeletedBytes deleted = DeletedBytes.NONE;
     private @Nullable KeyRange scanned;
@@ -103,7 +96,7 @@ final class DeletionCompactor {
         if (steps >= nextCheckSteps) {
             nextCheckSteps = Long.MAX_VALUE;
             KeyRange checked = scanned;
-            inBackground(() -> checkScans(checked), 0);
+            runOn(THREAD, () -> checkScans(checked));
         }
     }
 
@@ -114,32 +107,17 @@ final class DeletionCompactor {
             spentBytes = stepsSinceSync < STEPS_PER_CHECK ? 0 : spentBytes;
             stepsSinceSync = 0;
         }
-        queueDiskCheck(0);
+        queueDiskCheck(THREAD);
     }
 
-    private void queueDiskCheck(long delaySeconds) {
+    private void queueDiskCheck(Executor executor) {
         if (isDiskCheckQueued.compareAndSet(false, true)) {
-            inBackground(this::checkDisk, delaySeconds);
+            runOn(executor, this::checkDisk);
         }
-    }
-
-    Stream<HostFinding> findings() {
-        return Stream.ofNullable(obstacle);
     }
 
     private void checkDisk() throws IOException {
         isDiskCheckQueued.set(false);
-        HostFinding found = compactIfWasteful();
-        if (found != null && found.isAlarm() && findings().noneMatch(HostFinding::isAlarm)) {
-            LOG.warn("In {}, {}. {}", database.path(), found.message(), found.remedy());
-        }
-        obstacle = found;
-        if (PINNED.equals(found)) {
-            queueDiskCheck(RETRY_SECONDS);
-        }
-    }
-
-    private @Nullable HostFinding compactIfWasteful() throws IOException {
         // In this order, no deletion is counted that neither the buffers nor the files show.
         DeletedBytes counted = deleted();
         long buffered = database.bufferedDeletions();
@@ -151,17 +129,19 @@ final class DeletionCompactor {
             if (buffered > 0) {
                 database.flush(true);
             }
-            HostFinding found = compact(KeyRange.ALL, left.bytes());
-            subtract(found == null ? left : DeletedBytes.NONE);
-            return found;
+            if (!compact(KeyRange.ALL, left.bytes())) {
+                return;
+            }
+            subtract(left);
+            files = database.files();
         }
-        List<File> stranded = files.stranded();
-        long waste =
-                stranded.stream().mapToLong(f -> Math.max(f.bytes(), STRANDED_FILE_BYTES)).sum();
-        KeyRange keys = stranded.stream().map(File::keys).reduce(KeyRange::span).orElse(null);
-        return keys != null && WASTE_DIVISOR * waste >= files.bytesToCompact(keys)
-                ? compact(keys, 0)
-                : null;
+        finding = null;
+        for (KeyRange part : files.partsToCompact(KeyRange.ALL)) {
+            long waste = files.strandedBytes(part);
+            if (waste > 0 && WASTE_DIVISOR * waste >= files.bytesToCompact(part)) {
+                compact(part, 0);
+            }
+        }
     }
 
     private void checkScans(KeyRange range) throws IOException {
@@ -172,7 +152,7 @@ final class DeletionCompactor {
                 database.flush(true);
             }
             long cost = database.files().bytesToCompact(range);
-            if (paysForScans(cost) && compact(range, 0) == null) {
+            if (paysForScans(cost) && compact(range, 0)) {
                 onCompactedForScans(cost);
             }
         } finally {
@@ -199,59 +179,42 @@ final class DeletionCompactor {
         nextCheckSteps = steps + STEPS_PER_CHECK;
     }
 
-    /**
-     * Compacts a range's deletions away, or returns why they must stay for now.
-     *
-     * @param deletedBytes how much of the input is known not to reach the output
-     */
-    private @Nullable HostFinding compact(KeyRange range, long deletedBytes) throws IOException {
+    /** Compacts a range's deletions away, and returns false if they must stay for now. */
+    private boolean compact(KeyRange range, long deletedBytes) throws IOException {
         database.resumeCompactions(); // first, so that a checkpoint is either seen or cancels this
-        List<File> input = database.files().toCompact(range);
-        if (input.stream().anyMatch(file -> file.isLinked(database.path()))) {
-            return PINNED;
-        }
+        StoredFiles files = database.files();
+        List<StoredFiles.File> input = files.toCompact(range);
         // A step's output exists beside its input, and a full disk would stop all writes. The
-        // deleted bytes are an estimate, which may exceed the input, and a query may keep them.
-        long kept = Math.abs(input.stream().mapToLong(File::bytes).sum() - deletedBytes);
+        // deleted bytes are an estimate, which may exceed the input.
         long output =
-                Math.min(input.stream().mapToLong(File::diskBytes).sum(), database.maxStepBytes());
-        output = database.hasPinnedRows() ? output : Math.min(output, 2 * kept);
+                database.maxStepOutput(2 * Math.abs(files.bytesToCompact(range) - deletedBytes));
+        output = Math.min(output, input.stream().mapToLong(StoredFiles.File::diskBytes).sum());
         long needed = output + Math.min(output, RESERVE_BYTES);
         if (database.usableBytes() < needed) {
-            return HostFinding.warning(
-                    "disk",
-                    "the space of deleted rows cannot return, because their compaction needs "
-                            + ((needed >> 20) + 1)
-                            + " MiB of free space",
-                    "Enlarge the volume, delete more rows, or lower max_compaction_bytes. The store"
-                            + " tries again after its next snapshot or restart");
+            String message = "deleted rows stay, because their compaction needs %,d free bytes";
+            finding = HostFinding.warning("disk", message.formatted(needed), REMEDY);
+            return false;
         }
-        for (KeyRange keys :
-                KeyRange.merge(
-                        input.stream().filter(file -> file.overlaps(range)).map(File::keys))) {
-            if (!database.compact(keys.intersect(range))) {
-                return PINNED;
-            }
+        if (input.stream().anyMatch(file -> file.isLinked(database.path()))
+                || !database.compact(files.partsToCompact(range))) {
+            queueDiskCheck(LATER);
+            return false;
         }
-        return null;
+        return true;
     }
 
     private interface Check {
         void run() throws IOException;
     }
 
-    private static void inBackground(Check check, long delaySeconds) {
-        var unused =
-                THREAD.schedule(
-                        () -> {
-                            try {
-                                check.run();
-                            } catch (IOException | RuntimeException e) {
-                                // The database is closed, or has recorded its failure.
-                                LOG.debug("Deleted rows were not compacted", e);
-                            }
-                        },
-                        delaySeconds,
-                        TimeUnit.SECONDS);
+    private static void runOn(Executor executor, Check check) {
+        executor.execute(
+                () -> {
+                    try {
+                        check.run();
+                    } catch (IOException | IllegalStateException ignored) {
+                        // The database is closed, or has recorded its failure.
+                    }
+                });
     }
 }

@@ -1,18 +1,12 @@
 package dev.lockstep.raft.rocksdb;
 
-import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.Comparator;
-import java.util.Deque;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The keys from {@code from} up to but excluding {@code to}, which is null if there is no end. */
 @SuppressWarnings("ArrayRecordComponent") // RocksDB takes arrays, and ranges are never compared
 record KeyRange(byte[] from, byte @Nullable [] to) {
     static final KeyRange ALL = new KeyRange(new byte[0], null);
-    private static final Comparator<KeyRange> BY_START =
-            Comparator.comparing(KeyRange::from, Arrays::compareUnsigned);
 
     static KeyRange startingWith(byte[] prefix) {
         for (int last = prefix.length - 1; last >= 0; last--) {
@@ -68,18 +62,6 @@ record KeyRange(byte[] from, byte @Nullable [] to) {
                 to == null || (other.to != null && Arrays.compareUnsigned(other.to, to) < 0)
                         ? to
                         : other.to);
-    }
-
-    /** Returns the fewest ranges that contain exactly the keys of the given ones, in order. */
-    static Deque<KeyRange> merge(Stream<KeyRange> ranges) {
-        Deque<KeyRange> all = new ArrayDeque<>();
-        for (KeyRange next : ranges.sorted(BY_START).toList()) {
-            all.add(
-                    all.isEmpty() || !all.getLast().touches(next)
-                            ? next
-                            : all.removeLast().span(next));
-        }
-        return all;
     }
 
     /** Returns the lowest key after the given one. */

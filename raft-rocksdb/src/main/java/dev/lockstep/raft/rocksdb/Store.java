@@ -13,7 +13,6 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -227,12 +226,7 @@ final class Store {
 
     List<HostFinding> findings() {
         Batch current = batch;
-        return current == null
-                ? List.of()
-                : Stream.concat(
-                                current.findings().stream(),
-                                current.database().compactor().findings())
-                        .toList();
+        return current == null ? List.of() : current.findings();
     }
 
     /** Verifies a file of a checkpoint. */

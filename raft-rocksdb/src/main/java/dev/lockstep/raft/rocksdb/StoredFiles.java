@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +24,9 @@ import org.rocksdb.TableProperties;
 record StoredFiles(List<List<File>> levels) {
     /** The sequence number and type that follow each key in a file. */
     private static final int KEY_TRAILER_BYTES = 8;
+
+    /** A file costs a descriptor. At this weight, 22 of them pay for the rewrite of a full one. */
+    private static final long STRANDED_FILE_BYTES = 1 << 20;
 
     record File(
             String name, KeyRange keys, long entries, long deletions, long bytes, long diskBytes) {
@@ -93,13 +98,33 @@ record StoredFiles(List<List<File>> levels) {
     }
 
     /**
-     * Returns the last level's files in which most entries are deletions. A file that overlaps no
-     * other moves there unchanged, as those of a drained queue do, and stays for good.
+     * Returns the waste of the files below level 0 in which most entries are deletions. A file that
+     * overlaps no other moves down unchanged, as those of a drained queue do, and stays for good.
      */
-    List<File> stranded() {
-        return levels.get(levels.size() - 1).stream()
-                .filter(file -> 2 * file.deletions() > file.entries())
-                .toList();
+    long strandedBytes(KeyRange range) {
+        return levels.stream()
+                .skip(1)
+                .flatMap(List::stream)
+                .filter(file -> 2 * file.deletions() > file.entries() && file.overlaps(range))
+                .mapToLong(file -> Math.max(file.bytes(), STRANDED_FILE_BYTES))
+                .sum();
+    }
+
+    /** Returns the parts of a range that have deletions, and that share no file to compact. */
+    List<KeyRange> partsToCompact(KeyRange range) {
+        List<File> input = toCompact(range);
+        input.removeIf(file -> !file.overlaps(range));
+        input.sort(Comparator.comparing(file -> file.keys().from(), Arrays::compareUnsigned));
+        List<KeyRange> parts = new ArrayList<>();
+        for (File file : input) {
+            KeyRange next = file.keys().intersect(range);
+            int last = parts.size() - 1;
+            parts.add(
+                    last >= 0 && parts.get(last).touches(next)
+                            ? parts.remove(last).span(next)
+                            : next);
+        }
+        return parts;
     }
 
     long bytesToCompact(KeyRange range) {

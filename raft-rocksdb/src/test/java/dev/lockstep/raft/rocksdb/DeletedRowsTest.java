@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.Payload;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -279,9 +278,13 @@ class DeletedRowsTest {
         }
     }
 
-    @Test
-    void drainedQueueLeavesFewFilesBesideALargeTable() throws IOException {
-        try (var machine = ScriptedMachine.opened(root)) {
+    /** With the smaller base level, the queue's files stay above the last level. */
+    @ParameterizedTest
+    @ValueSource(strings = {"256M", "1M"})
+    void drainedQueueLeavesFewFilesBesideALargeTable(String baseLevel) throws IOException {
+        var settings = RocksSettings.defaults().withOption("max_bytes_for_level_base", baseLevel);
+        try (var machine = new ScriptedMachine(root, settings)) {
+            machine.open();
             change(machine, 300, (tx, id) -> tx.put(DOCUMENTS, id, randomBytes(id, 10_000)));
             for (int round = 0; round < 40; round++) {
                 fillAndDrain(machine, round * 10L, 10);
@@ -303,8 +306,8 @@ class DeletedRowsTest {
             Path checkpoint = elsewhere.resolve("checkpoint");
             machine.checkpoint(checkpoint);
             machine.sync();
-            awaitBackgroundWork().until(() -> !machine.storeFindings().isEmpty());
-            assertThat(machine.storeFindings()).noneMatch(HostFinding::isAlarm);
+            awaitChecks();
+            assertThat(machine.storeFindings()).isEmpty();
             assertThat(tableBytes()).isGreaterThan(3_000_000);
 
             for (Path file : TableFiles.tableFiles(checkpoint)) {
@@ -312,7 +315,6 @@ class DeletedRowsTest {
             }
 
             awaitSpace(machine);
-            awaitBackgroundWork().until(() -> machine.storeFindings().isEmpty());
         }
     }
 
@@ -325,11 +327,11 @@ class DeletedRowsTest {
         Database database = new Database(root.resolve("db-0"), RocksSettings.defaults(), false);
         try {
             database.checkpoint(elsewhere.resolve("checkpoint"));
-            assertThat(database.compact(KeyRange.ALL)).isFalse();
+            assertThat(database.compact(List.of(KeyRange.ALL))).isFalse();
             assertThat(database.files().deletions()).isEqualTo(290);
 
             database.resumeCompactions();
-            assertThat(database.compact(KeyRange.ALL)).isTrue();
+            assertThat(database.compact(List.of(KeyRange.ALL))).isTrue();
             assertThat(database.files().deletions()).isZero();
         } finally {
             database.close();
