@@ -190,17 +190,6 @@ public final class DistributedMap {
     }
 
     /**
-     * Reads like {@link #page} without blocking.
-     *
-     * @since 0.9
-     */
-    public CompletableFuture<Listing> pageAsync(String prefix, String afterKey, int limit) {
-        Payload query = MapFormat.pageQuery(name, prefix, afterKey, limit);
-        return connection.expose(
-                connection.readTraced(query).thenApply(page -> MapFormat.page(page).listing()));
-    }
-
-    /**
      * Watches the changes that follow this call, which blocks for one read. See {@link
      * #watch(String, long, Consumer)}.
      */

@@ -1,18 +1,20 @@
 package dev.lockstep.raft.spring;
 
+import static dev.lockstep.raft.spring.EndedLocks.BATCH_KEYS;
+
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedMap;
-import dev.lockstep.raft.coordination.map.Listing;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.RaftException;
+import dev.lockstep.raft.spring.EndedLocks.Entry;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -20,7 +22,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import net.javacrumbs.shedlock.core.ClockProvider;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,7 +69,7 @@ final class EndedLockSweeper {
     /** Fair, so that a refused lock waits for one scan. A monitor would pin a virtual thread. */
     private final ReentrantLock sweeping = new ReentrantLock(true);
 
-    private volatile long scanNanos;
+    private volatile long sweepNanos;
     private Instant pausedFrom = Instant.MIN;
     private Instant pausedUntil = Instant.MIN;
 
@@ -115,72 +116,65 @@ final class EndedLockSweeper {
         thread.start();
     }
 
-    /**
-     * Checks the map's size at the first attempt to lock under a prefix, and once per batch of
-     * attempts. Does not block.
-     */
+    /** Lets one thread check the map's size, at a prefix's first lock and once per batch. */
     void onAttempt(String name) {
         String known = knownPrefixOf(name);
         AtomicLong count = attempts.get(known);
-        if ((count == null || count.incrementAndGet() % EndedLocks.BATCH_KEYS == 0)
+        if ((count == null || count.incrementAndGet() % BATCH_KEYS == 0)
                 && busyPrefixes.add(known)) {
-            var unused =
-                    locks.pageAsync(known, "", EndedLocks.BATCH_KEYS)
-                            .whenComplete((page, error) -> onFirstPage(name, known, page, error));
+            boolean isLarge = false;
+            try {
+                isLarge = onPermittedPrefix(name, this::isLarge);
+            } finally {
+                setTimerIf(isLarge, name, known, count == null ? 0 : CLOCK_MARGIN.toNanos());
+            }
         }
     }
 
-    private void onFirstPage(
-            String name, String prefix, @Nullable Listing page, @Nullable Throwable failure) {
-        boolean isFirst = !attempts.containsKey(prefix);
-        if (page != null) {
-            attempts.putIfAbsent(prefix, new AtomicLong());
-        }
-        if (page != null ? page.more() : hasReason(failure, NotDone.Reason.REFUSED)) {
-            timer.accept(() -> onTimer(name, prefix), isFirst ? 0 : CLOCK_MARGIN.toNanos());
-        } else {
-            busyPrefixes.remove(prefix);
-        }
+    private boolean isLarge(String prefix) {
+        return locks.page(prefix, "", BATCH_KEYS).more();
     }
 
-    private void onTimer(String name, String prefix) {
-        boolean repeats;
-        try {
-            repeats = onPermittedPrefix(name, this::sweepAll);
-        } catch (RuntimeException e) {
-            LOG.debug("Could not delete the entries of ended ShedLock locks", e);
-            repeats = e instanceof RaftException && !hasReason(e, NotDone.Reason.CLOSED);
-        }
-        busyPrefixes.remove(prefix);
+    private void setTimerIf(boolean isNeeded, String name, String busyPrefix, long delayNanos) {
         String known = knownPrefixOf(name);
-        if (repeats && busyPrefixes.add(known)) {
-            long delayNanos = Math.max(CLOCK_MARGIN.toNanos(), TIMER_PAUSE_FACTOR * scanNanos);
+        busyPrefixes.remove(busyPrefix);
+        if (isNeeded && busyPrefixes.add(known)) {
             timer.accept(() -> onTimer(name, known), delayNanos);
         }
     }
 
-    /** Returns whether the map is still large. */
-    private boolean sweepAll(String prefix) {
-        EndedLocks found;
-        do {
-            sweeping.lock();
-            try {
-                long startNanos = System.nanoTime();
-                found = EndedLocks.scan(locks, prefix, ClockProvider.now().minus(CLOCK_MARGIN));
-                scanNanos = System.nanoTime() - startNanos;
-                found = found.isEmpty() ? found : found.endedBy(logTime().minus(CLOCK_MARGIN));
-                delete(found);
-            } finally {
-                sweeping.unlock();
-            }
-        } while (found.oldest().size() >= EndedLocks.BATCH_KEYS);
-        return found.scanned() >= EndedLocks.BATCH_KEYS;
+    private void onTimer(String name, String prefix) {
+        boolean repeats = false;
+        try {
+            while (onPermittedPrefix(name, each -> deleteEnded(each, false) >= BATCH_KEYS)) {}
+            repeats = onPermittedPrefix(name, this::isLarge);
+        } catch (RaftException e) {
+            LOG.debug("Could not delete the entries of ended ShedLock locks", e);
+            repeats = !(e instanceof NotDone refusal && refusal.reason() == NotDone.Reason.CLOSED);
+        } finally {
+            long delayNanos = Math.max(CLOCK_MARGIN.toNanos(), TIMER_PAUSE_FACTOR * sweepNanos);
+            setTimerIf(repeats, name, prefix, delayNanos);
+        }
     }
 
-    private boolean delete(EndedLocks found) {
-        found.deleteFrom(locks);
-        sweeps.addAndGet(found.isEmpty() ? 0 : 1);
-        return !found.isEmpty();
+    /** Runs one sweep, and returns the number of entries that it has tried to delete. */
+    private int deleteEnded(String prefix, boolean isQuotaFull) {
+        sweeping.lock();
+        try {
+            long startNanos = System.nanoTime();
+            Duration margin = isQuotaFull ? Duration.ZERO : CLOCK_MARGIN;
+            List<Entry> ended = EndedLocks.scan(locks, prefix, ClockProvider.now().minus(margin));
+            if (!isQuotaFull && !ended.isEmpty()) {
+                Instant confirmed = logTime().minus(margin);
+                ended = ended.stream().filter(each -> !each.end().isAfter(confirmed)).toList();
+            }
+            EndedLocks.delete(locks, ended);
+            sweeps.addAndGet(ended.isEmpty() ? 0 : 1);
+            sweepNanos = System.nanoTime() - startNanos;
+            return ended.size();
+        } finally {
+            sweeping.unlock();
+        }
     }
 
     /**
@@ -222,15 +216,11 @@ final class EndedLockSweeper {
             if (!start.isBefore(pausedFrom) && start.isBefore(pausedUntil)) {
                 return false;
             }
-            long startNanos = System.nanoTime();
-            if (onPermittedPrefix(name, prefix -> delete(EndedLocks.scan(locks, prefix, start)))) {
+            if (onPermittedPrefix(name, prefix -> deleteEnded(prefix, true) > 0)) {
                 return true;
             }
             pausedFrom = ClockProvider.now();
-            pausedUntil =
-                    pausedFrom.plus(
-                            Duration.ofNanos(System.nanoTime() - startNanos)
-                                    .multipliedBy(PAUSE_FACTOR));
+            pausedUntil = pausedFrom.plusNanos(PAUSE_FACTOR * sweepNanos);
             return false;
         } finally {
             sweeping.unlock();
@@ -261,11 +251,6 @@ final class EndedLockSweeper {
                 .filter(name::startsWith)
                 .min(Comparator.naturalOrder())
                 .orElse("");
-    }
-
-    private static boolean hasReason(@Nullable Throwable failure, NotDone.Reason reason) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        return cause instanceof NotDone notDone && notDone.reason() == reason;
     }
 
     private static void throwUnlessRefused(NotDone e) {

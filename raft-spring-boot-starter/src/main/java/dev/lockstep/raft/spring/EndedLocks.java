@@ -13,14 +13,12 @@ import java.util.List;
 import java.util.PriorityQueue;
 
 /**
- * The entries of ended ShedLock locks that one scan has chosen for deletion.
+ * Finds and deletes the entries of ended ShedLock locks.
  *
  * <p>This instance's clock may be ahead, so that held locks look ended. A scan therefore chooses at
  * most the older half of the ended entries, and none if they are too few to matter for the quota.
- *
- * @param scanned the number of entries that were read, whether ended or not
  */
-record EndedLocks(List<Entry> oldest, long scanned) {
+final class EndedLocks {
     /** The most conditions in a transaction. */
     static final int BATCH_KEYS = 128;
 
@@ -29,19 +27,19 @@ record EndedLocks(List<Entry> oldest, long scanned) {
 
     private static final Comparator<Entry> OLDEST_FIRST = Comparator.comparing(Entry::end);
 
+    private EndedLocks() {}
+
     record Entry(String name, long revision, Instant end) {}
 
     /** Reads all entries, and chooses among those that have ended by a time. */
-    static EndedLocks scan(DistributedMap locks, String prefix, Instant time) {
+    static List<Entry> scan(DistributedMap locks, String prefix, Instant time) {
         PriorityQueue<Entry> oldest = new PriorityQueue<>(OLDEST_FIRST.reversed());
-        long scanned = 0;
         long ended = 0;
         String after = "";
         Listing page;
         do {
             page = locks.page(prefix, after, MAX_KEYS);
             for (KeyValue entry : page.entries()) {
-                scanned++;
                 after = entry.key();
                 Instant end = endOf(entry);
                 if (!end.isAfter(time)) {
@@ -54,7 +52,7 @@ record EndedLocks(List<Entry> oldest, long scanned) {
             }
         } while (page.more());
         long chosen = ended < BATCH_KEYS ? 0 : ended / 2;
-        return new EndedLocks(oldest.stream().sorted(OLDEST_FIRST).limit(chosen).toList(), scanned);
+        return oldest.stream().sorted(OLDEST_FIRST).limit(chosen).toList();
     }
 
     private static Instant endOf(KeyValue entry) {
@@ -65,17 +63,8 @@ record EndedLocks(List<Entry> oldest, long scanned) {
         }
     }
 
-    boolean isEmpty() {
-        return oldest.isEmpty();
-    }
-
-    EndedLocks endedBy(Instant time) {
-        return new EndedLocks(
-                oldest.stream().filter(each -> !each.end().isAfter(time)).toList(), scanned);
-    }
-
     /** Deletes in batches. A batch is left for the next sweep if one of its entries has changed. */
-    void deleteFrom(DistributedMap locks) {
+    static void delete(DistributedMap locks, List<Entry> oldest) {
         for (int from = 0; from < oldest.size(); from += BATCH_KEYS) {
             List<Entry> batch = oldest.subList(from, Math.min(oldest.size(), from + BATCH_KEYS));
             locks.commit(

@@ -24,13 +24,13 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.BlockingQueue;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import net.javacrumbs.shedlock.core.ClockProvider;
@@ -50,7 +50,7 @@ class EndedLocksTest {
     private static final Instant NOW = Instant.EPOCH.plus(Duration.ofDays(1));
     private static final Duration HOUR = Duration.ofHours(1);
 
-    private final BlockingQueue<Runnable> timers = new LinkedBlockingQueue<>();
+    private final Queue<Runnable> timers = new ArrayDeque<>();
 
     @TempDir Path directory;
     private ObservedCluster cluster;
@@ -121,12 +121,11 @@ class EndedLocksTest {
         LockstepLockProvider provider = withManualTimer(member);
         IntStream.range(0, 600).forEach(i -> assertThat(lock(provider, "file/" + i)).isPresent());
         setClock(NOW.plus(HOUR).plusSeconds(9));
-        runTimer();
+        timers.remove().run();
         assertThat(map.list("").entries()).hasSize(600);
 
         setClock(NOW.plus(HOUR).plusSeconds(11));
-        runTimer();
-        runTimer();
+        timers.remove().run();
 
         assertThat(map.list("").entries()).hasSizeLessThan(128);
         assertThat(timers).isEmpty();
@@ -140,7 +139,7 @@ class EndedLocksTest {
         fill(map, "file/");
 
         assertThat(lock(withManualTimer(member), "nightly")).isPresent();
-        runTimer();
+        timers.remove().run();
 
         assertThat(map.list("file/").entries()).hasSizeLessThanOrEqualTo(128);
         assertThat(map.list("daily/").entries()).hasSize(300);
@@ -153,7 +152,7 @@ class EndedLocksTest {
         setClock(now.plus(Duration.ofDays(1)));
 
         assertThat(lock(withManualTimer(member), "other")).isPresent();
-        runTimer();
+        timers.remove().run();
 
         assertThat(map.list("held/").entries()).hasSize(300);
     }
@@ -161,15 +160,13 @@ class EndedLocksTest {
     @Test
     void fewNamesNeedNoTimerAndClosingEndsIt() {
         assertThat(lock(withManualTimer(member), "first")).isPresent();
-        await().until(() -> !member.hasStandingWork());
         assertThat(timers).isEmpty();
         fill(map, "file/");
         try (Coordination instance = Coordination.connect(member.group())) {
             assertThat(lock(withManualTimer(instance), "second")).isPresent();
-            await().until(() -> !timers.isEmpty());
         }
 
-        runTimer();
+        timers.remove().run();
 
         assertThat(timers).isEmpty();
     }
@@ -198,14 +195,8 @@ class EndedLocksTest {
                 .toList()
                 .forEach(taken -> assertThat(taken.join()).isPresent());
 
-        await().until(() -> !member.hasStandingWork());
         assertThat(delays).containsExactly(0L);
         assertThat(map.list("file/").entries()).hasSize(300);
-    }
-
-    private void runTimer() {
-        await().until(() -> !timers.isEmpty());
-        timers.remove().run();
     }
 
     private LockstepLockProvider withManualTimer(Coordination instance) {
@@ -286,12 +277,12 @@ class EndedLocksTest {
                         Coordination.connect(client.group(Coordination.DEFAULT_GROUP))) {
             LockstepLockProvider provider = withManualTimer(remote);
             assertThat(lock(provider, "orders/nightly")).isPresent();
-            runTimer();
+            timers.remove().run();
             assertThat(map.list("orders/file/").entries()).hasSizeLessThanOrEqualTo(128);
             fill(map, "reports/file/");
             timers.clear();
             assertThat(lock(provider, "reports/nightly")).isPresent();
-            runTimer();
+            timers.remove().run();
             assertThat(map.list("reports/file/").entries()).hasSizeLessThanOrEqualTo(128);
         }
 
