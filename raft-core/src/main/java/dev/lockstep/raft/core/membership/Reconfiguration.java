@@ -126,19 +126,9 @@ public final class Reconfiguration {
             return;
         }
         completeRequest(); // the previous change may have committed since the last drain
-        Configurations.At current = configurations.current();
-        ChangePlan plan =
-                new ChangePlan(
-                        current.membership(),
-                        node -> recentNonMember(node, current.membership()),
-                        node -> nonMembers.on(node, current.membership()),
-                        learner -> learners.request(learner, skipsComparison));
-        List<Configurations.At> attempts = VoterSwap.attempts(change, configurations);
-        boolean isExpected =
-                change.expected() == MembershipChange.ANY
-                        || attempts.stream().anyMatch(at -> at.index() == change.expected());
-        String refusal =
-                isExpected ? plan.refusal(VoterSwap.stepsLeft(change, attempts)) : stale(change);
+        VoterSwap swap = new VoterSwap(change, configurations, followers, learners);
+        ChangePlan plan = newPlan(skipsComparison);
+        String refusal = swap.isExpected() ? plan.refusal(swap.stepsLeft()) : stale(change);
         if (refusal != null) {
             outbox.add(
                     new Effect.ChangeRefused(
@@ -148,20 +138,28 @@ public final class Reconfiguration {
                                     || change.steps().stream().anyMatch(this::awaitsMeasurement)));
             return;
         }
-        VoterSwap swap =
-                new VoterSwap(change, current.membership(), plan.target(), followers, learners);
-        refusal = swap.isNeeded() ? swap.refusal() : null;
-        if (refusal != null) {
-            outbox.add(new Effect.ChangeRefused(id, refusal, false));
-        } else if (!swap.isNeeded()
-                || swap.mayProceed(skipsComparison && quorumMissing(plan.target()) == null)) {
+        boolean isAtDeadline = skipsComparison && quorumMissing(plan.target()) == null;
+        Effect.ChangeRefused wait = swap.refusal(id, plan.target(), isAtDeadline);
+        if (wait == null) {
             begin(id, plan.target());
-        } else {
-            outbox.add(new Effect.ChangeRefused(id, swap.describeWait(), true));
-            if (!swap.prepared().equals(current.membership())) {
-                append(swap.prepared());
-            }
+            return;
         }
+        outbox.add(wait);
+        ChangePlan first = newPlan(false);
+        if (wait.retryable()
+                && !swap.additions().isEmpty()
+                && first.refusal(swap.additions()) == null) {
+            append(first.target());
+        }
+    }
+
+    private ChangePlan newPlan(boolean skipsComparison) {
+        Membership current = configurations.membership();
+        return new ChangePlan(
+                current,
+                node -> recentNonMember(node, current),
+                node -> nonMembers.on(node, current),
+                learner -> learners.request(learner, skipsComparison));
     }
 
     private String stale(MembershipChange change) {

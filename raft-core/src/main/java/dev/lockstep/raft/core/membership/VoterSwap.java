@@ -1,5 +1,6 @@
 package dev.lockstep.raft.core.membership;
 
+import dev.lockstep.raft.core.event.Effect.ChangeRefused;
 import dev.lockstep.raft.core.log.Configurations;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.progress.ProgressTracker;
@@ -12,9 +13,7 @@ import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,48 +27,36 @@ import org.jspecify.annotations.Nullable;
  * respond, or for a witness, which holds no copy.
  */
 public final class VoterSwap {
-    private final Membership current;
-    private final Membership planned;
+    private static final String REPEAT =
+            ". The new voters were added as learners, and get their votes once they are ready. Keep"
+                    + " the present voters until then, and repeat the call";
+    private static final String TOO_FEW =
+            "too few voters would remain until %s have caught up; replace them first, wait for"
+                    + " their votes, and then remove the others";
+
+    private final MembershipChange change;
     private final ProgressTracker followers;
     private final Learners learners;
 
-    /** The future full voters that this change adds, on nodes that have no other member. */
-    private final List<ReplicaId> newcomers = new ArrayList<>();
+    /** The current configuration, and the earlier ones that this change may have waited in. */
+    private final List<Configurations.At> attempts;
 
-    /** The future full voters that cannot be added before their predecessors have left. */
-    private final List<ReplicaId> replacements = new ArrayList<>();
+    private final Membership current;
 
-    /** The newcomers, and the other joiners that the change waits for. */
-    private final List<ReplicaId> awaited = new ArrayList<>();
+    /** The change's new voters, if it also takes votes away. */
+    private final List<NodeId> newNodes;
 
-    /**
-     * Examines a change.
-     *
-     * @param planned the membership after all steps, in which the new voters are joining
-     */
     VoterSwap(
             MembershipChange change,
-            Membership current,
-            Membership planned,
+            Configurations known,
             ProgressTracker followers,
             Learners learners) {
-        this.current = current;
-        this.planned = planned;
+        this.change = change;
         this.followers = followers;
         this.learners = learners;
-        for (ReplicaId joiner : planned.joining()) {
-            if (joiner.isWitness()) {
-                continue;
-            }
-            if (newNodes(change).contains(joiner.node())) {
-                newcomers.add(joiner);
-                awaited.add(joiner);
-            } else if (!current.contains(joiner)) {
-                replacements.add(joiner);
-            } else if (mayWait(change) && !keepsMajority() && !hasFailed(joiner)) {
-                awaited.add(joiner);
-            }
-        }
+        current = known.membership();
+        newNodes = newNodes(change);
+        attempts = known.history().takeWhile(at -> hasOnlyWaitedSince(at.membership())).toList();
     }
 
     /** Returns whether a change has steps that may wait for joiners, whatever the members are. */
@@ -78,7 +65,6 @@ public final class VoterSwap {
                 && (nodes(change, Action.PROMOTE).isEmpty() || !newNodes(change).isEmpty());
     }
 
-    /** Returns the new voters of a change that also takes votes away. */
     public static List<NodeId> newNodes(MembershipChange change) {
         return leavingNodes(change).isEmpty()
                 ? List.of()
@@ -96,110 +82,101 @@ public final class VoterSwap {
                 .toList();
     }
 
-    /**
-     * Returns the current configuration, and the earlier ones in which the same change may have
-     * been attempted: since then, only the replicas that it waits for were added or promoted.
-     */
-    static List<Configurations.At> attempts(MembershipChange change, Configurations known) {
-        return known.history()
-                .takeWhile(at -> hasOnlyWaited(change, at.membership(), known.membership()))
-                .toList();
+    private boolean keepsMajorityOf(Membership members) {
+        List<NodeId> leaving = nodes(change, Action.REMOVE, Action.DEMOTE, Action.REPLACE);
+        long kept = members.voters().stream().filter(v -> !leaving.contains(v.node())).count();
+        return 2 * kept > members.voters().size();
     }
 
-    private static boolean hasOnlyWaited(MembershipChange change, Membership then, Membership now) {
-        long leaving =
-                then.voters().stream()
-                        .map(ReplicaId::node)
-                        .filter(leavingNodes(change)::contains)
-                        .count();
-        boolean awaitsJoiners = 2 * leaving >= then.voters().size();
-        Predicate<ReplicaId> isAsExpected =
-                each ->
-                        newNodes(change).contains(each.node())
-                                || (awaitsJoiners && then.joining().contains(each))
-                                || (then.contains(each)
-                                        && then.voters().contains(each)
-                                                == now.voters().contains(each)
-                                        && then.joining().contains(each)
-                                                == now.joining().contains(each));
-        return then.replicas().stream().allMatch(now::contains)
-                && now.voters().containsAll(then.voters())
-                && now.replicas().stream().allMatch(isAsExpected);
+    private boolean awaits(ReplicaId replica, Membership members) {
+        return newNodes.contains(replica.node())
+                || (mayWait(change)
+                        && !keepsMajorityOf(members)
+                        && members.joining().contains(replica));
+    }
+
+    /** Returns whether only the replicas that the change awaits have been added or promoted. */
+    private boolean hasOnlyWaitedSince(Membership then) {
+        return then.replicas().stream().allMatch(current::contains)
+                && current.replicas().stream()
+                        .allMatch(
+                                each ->
+                                        awaits(each, then)
+                                                || roleIn(then, each)
+                                                        .equals(roleIn(current, each)));
+    }
+
+    private static List<Boolean> roleIn(Membership all, ReplicaId one) {
+        return List.of(all.contains(one), all.voters().contains(one), all.joining().contains(one));
+    }
+
+    boolean isExpected() {
+        return change.expected() == MembershipChange.ANY
+                || attempts.stream()
+                        .anyMatch(
+                                at ->
+                                        at.index() == change.expected()
+                                                && !at.membership().isJoint());
     }
 
     /** Returns the steps that earlier attempts have left. A leader of 0.8 adds plain learners. */
-    static List<Step> stepsLeft(MembershipChange change, List<Configurations.At> attempts) {
+    List<Step> stepsLeft() {
         List<NodeId> added =
                 attempts.stream()
                         .flatMap(at -> at.membership().joining().stream())
+                        .filter(each -> current.isVoter(each) || current.joining().contains(each))
                         .map(ReplicaId::node)
+                        .filter(newNodes::contains)
                         .toList();
-        List<Step> left = new ArrayList<>();
-        for (Step step : change.steps()) {
-            if (!newNodes(change).contains(step.node())) {
-                left.add(step);
-            } else if (!added.contains(step.node())) {
-                left.add(new Step(Action.ADD_VOTER, step.node()));
-            }
-        }
-        return left;
+        return change.steps().stream()
+                .filter(step -> !added.contains(step.node()))
+                .map(
+                        step ->
+                                newNodes.contains(step.node())
+                                        ? new Step(Action.ADD_VOTER, step.node())
+                                        : step)
+                .toList();
     }
 
     /**
-     * Returns whether a running voter would lose its vote before a new one has got its own. Silent
-     * voters that the majority needs count as running, because nothing commits until they return.
+     * Returns the refusal of this attempt, or null if the change may be made now.
+     *
+     * @param planned the membership after all steps, in which the new voters are joining
      */
-    boolean isNeeded() {
-        return !(awaited.isEmpty() && replacements.isEmpty())
-                && current.voters().stream()
-                        .filter(voter -> !planned.voters().contains(voter))
-                        .filter(voter -> !isReplaced(voter))
-                        .map(followers::of)
-                        .anyMatch(
-                                follower ->
-                                        follower == null
-                                                || !followers.isMissing(follower)
-                                                || !keepsMajority());
-    }
-
-    private boolean keepsMajority() {
-        return isMajority(current.voters().stream().filter(planned.voters()::contains).count());
-    }
-
-    private boolean isReplaced(ReplicaId voter) {
-        ReplicaId next = planned.on(voter.node());
-        return next != null && !next.equals(voter);
-    }
-
-    /** Returns why waiting cannot help, or null. */
-    @Nullable String refusal() {
-        for (ReplicaId newcomer : newcomers) {
-            if (learners.reasonToWait(newcomer) == PromotionWait.DIFFERS) {
-                return "learner " + newcomer + " " + PromotionWait.DIFFERS.description();
+    @Nullable ChangeRefused refusal(long id, Membership planned, boolean isAtDeadline) {
+        List<NodeId> leaving = leavingNodes(change);
+        if (current.voters().stream().noneMatch(v -> leaving.contains(v.node()) && isRunning(v))) {
+            return null;
+        }
+        List<ReplicaId> awaited = new ArrayList<>();
+        List<ReplicaId> replacements = new ArrayList<>();
+        boolean mayProceed = isAtDeadline;
+        for (ReplicaId joiner : planned.joining().stream().filter(j -> !j.isWitness()).toList()) {
+            boolean hasFailed = learners.hasDiffered(joiner) || isHalted(joiner);
+            if (newNodes.contains(joiner.node())) {
+                if (learners.reasonToWait(joiner) == PromotionWait.DIFFERS) {
+                    return new ChangeRefused(id, describeWait(joiner), false);
+                }
+                awaited.add(joiner);
+                mayProceed &= keepsMajorityOf(current) && !hasFailed;
+            } else if (!current.contains(joiner)) {
+                replacements.add(joiner); // it cannot be added before its predecessor has left
+            } else if (awaits(joiner, current) && !hasFailed) {
+                awaited.add(joiner);
             }
         }
-        return replacements.isEmpty() || isMajority(planned.voters().size() + awaited.size())
-                ? null
-                : "too few voters would remain until "
-                        + replacements
-                        + " have caught up; replace them first, wait for their votes, and then"
-                        + " remove the others";
+        if (!replacements.isEmpty()
+                && 2 * (planned.voters().size() + awaited.size()) <= current.voters().size()) {
+            return new ChangeRefused(id, TOO_FEW.formatted(replacements), false);
+        }
+        String waits = awaited.stream().map(this::describeWait).collect(Collectors.joining("; "));
+        return awaited.isEmpty() || mayProceed ? null : new ChangeRefused(id, waits + REPEAT, true);
     }
 
-    private boolean isMajority(long voters) {
-        return 2 * voters > current.voters().size();
-    }
-
-    /** Returns whether the change may be made now, although its joiners may have no votes yet. */
-    boolean mayProceed(boolean isAtDeadline) {
-        return awaited.isEmpty()
-                || (isAtDeadline
-                        && (newcomers.isEmpty() || keepsMajority())
-                        && newcomers.stream().noneMatch(this::hasFailed));
-    }
-
-    private boolean hasFailed(ReplicaId joiner) {
-        return learners.hasDiffered(joiner) || isHalted(joiner);
+    /** Silent voters that the majority needs count, because nothing commits until they return. */
+    private boolean isRunning(ReplicaId voter) {
+        Progress follower = followers.of(voter);
+        return follower == null || !followers.isMissing(follower) || !keepsMajorityOf(current);
     }
 
     /** A halted replica is silent, and its host may have exited. */
@@ -208,33 +185,18 @@ public final class VoterSwap {
         return learner != null && !followers.hasRespondedLately(learner);
     }
 
-    /** Returns the current membership with all newcomers as joining. */
-    Membership prepared() {
-        return new Membership(
-                current.voters(),
-                List.of(),
-                withNewcomers(current.learners()),
-                withNewcomers(current.joining()));
-    }
-
-    private List<ReplicaId> withNewcomers(List<ReplicaId> replicas) {
-        return Stream.concat(replicas.stream(), newcomers.stream()).distinct().toList();
-    }
-
-    /** Describes the wait for a requester whose deadline passes. */
-    String describeWait() {
-        return awaited.stream()
-                        .map(each -> "learner " + each + " " + describeWait(each))
-                        .collect(Collectors.joining("; "))
-                + ". The new voters were added as learners, and get their votes once they are"
-                + " ready. Keep the present voters until then, and repeat the call";
-    }
-
     private String describeWait(ReplicaId joiner) {
         PromotionWait wait = learners.reasonToWait(joiner);
-        if (isHalted(joiner)) {
-            return "does not respond, so check whether it has halted";
-        }
-        return wait == null ? "is about to get its vote" : wait.description();
+        String reason = wait == null ? "is about to get its vote" : wait.description();
+        boolean isSilent = isHalted(joiner) && wait != PromotionWait.DIFFERS;
+        return "learner "
+                + joiner
+                + " "
+                + (isSilent ? "does not respond, so check whether it has halted" : reason);
+    }
+
+    /** Returns the steps that add the new voters, and are taken while the others wait. */
+    List<Step> additions() {
+        return stepsLeft().stream().filter(step -> newNodes.contains(step.node())).toList();
     }
 }

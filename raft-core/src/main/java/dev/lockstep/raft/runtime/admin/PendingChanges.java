@@ -228,10 +228,8 @@ final class PendingChanges {
         postponed(id, reason);
         Pending pending = waiting.get(id);
         boolean mayHaveAdded = pending != null && !VoterSwap.newNodes(pending.change).isEmpty();
-        notDone(
-                id,
-                (mayHaveAdded ? "no voter was removed: " : "the membership was not changed: ")
-                        + reason);
+        String unchanged = mayHaveAdded ? "no voter was removed" : "the membership was not changed";
+        notDone(id, unchanged + ": " + reason);
     }
 
     /** Fails the change. The outcome is unknown if an earlier attempt may have succeeded. */

@@ -363,6 +363,18 @@ class VoterSwapSimulationTest {
     }
 
     @Test
+    void voterThatWasJustDemotedIsPromotedAgainByASwap() {
+        start(3, 1);
+        request("n1", MembershipChange.builder().addVoter(cluster.add()).build()).join();
+        group.on("n1").awaitVoter(NodeId.of("n4")).join();
+        request("n1", MembershipChange.builder().demote("n4").build()).join();
+
+        request("n1", MembershipChange.builder().addVoter("n4").remove("n2").build()).join();
+
+        assertThat(names(members().voters())).containsExactly("n1", "n3", "n4");
+    }
+
+    @Test
     void removalOfItsNewcomerFailsAGuardedSwap() {
         start(3, 1);
         restoreMillis = 15_000;
