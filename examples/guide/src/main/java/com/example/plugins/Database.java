@@ -10,6 +10,7 @@ import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class Database implements AutoCloseable {
     private static final String SETTINGS =
             "?locking_mode=EXCLUSIVE&busy_timeout=0&journal_mode=WAL&synchronous=FULL"
-                    + "&fullsync=true&foreign_keys=true";
+                    + "&foreign_keys=true";
     private static final int SQLITE_BUSY = 5;
 
     private final Connection connection;
@@ -33,6 +34,10 @@ final class Database implements AutoCloseable {
     Database(Path file) throws IOException {
         try {
             connection = DriverManager.getConnection("jdbc:sqlite:" + file + SETTINGS);
+            try (Statement pragma = connection.createStatement()) {
+                // macOS needs it for durability. The driver's own setting misspells it.
+                pragma.execute("PRAGMA fullfsync = ON");
+            }
             connection.setAutoCommit(false);
         } catch (SQLException e) {
             boolean isLocked = e.getErrorCode() == SQLITE_BUSY;

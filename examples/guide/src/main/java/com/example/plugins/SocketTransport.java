@@ -14,6 +14,8 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -44,6 +46,7 @@ final class SocketTransport implements Transport {
         volatile @Nullable PeerAddress advertised;
         volatile @Nullable SendQueue queue;
         volatile @Nullable Socket accepted;
+        volatile Closeable dialed = () -> {};
     }
 
     @Override
@@ -80,6 +83,7 @@ final class SocketTransport implements Transport {
             handshake.run(connection, node);
             SendQueue queue = new SendQueue();
             peer.queue = queue;
+            peer.dialed = socket;
             handshake.receiver().connected(node);
             try {
                 while (true) {
@@ -130,8 +134,12 @@ final class SocketTransport implements Transport {
         }
         WireFrames frames = new WireFrames();
         synchronized (peer) { // keeps the order, by waiting for the previous connection's thread
-            while (true) {
-                deliver(frames, connection.read(), address.node());
+            try {
+                while (true) {
+                    deliver(frames, connection.read(), address.node());
+                }
+            } catch (SocketTimeoutException | SocketException silentOrReplaced) {
+                peer.dialed.close(); // writes to a vanished machine would succeed for minutes
             }
         }
     }

@@ -1,5 +1,6 @@
 package com.example.plugins;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,6 +10,7 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.Backup;
 import dev.lockstep.raft.node.Codecs;
@@ -24,6 +26,9 @@ import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,6 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Three hosts on the example's store and transport. */
 @Tag("slow")
@@ -193,6 +199,41 @@ class PluginsTest {
         on("n1").awaitVoter(NodeId.of("n3")).join();
 
         assertThat(read("n3")).isEqualTo(5);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void peerThatVanishesWithoutClosingItsConnectionsIsDialedAgain(boolean returns)
+            throws IOException {
+        InetAddress loopback = InetAddress.getLoopbackAddress();
+        try (ServerSocket peer = new ServerSocket(0, 1, loopback)) {
+            peer.setSoTimeout(FramedSocket.TIMEOUT_MILLIS * (returns ? 1 : 3));
+            peers.set(1, "n2=127.0.0.1:" + peer.getLocalPort());
+            extent = Extent.COMPLETE;
+            start("n1", "n1");
+            int port = PeerAddress.parse(peers.get(0)).port();
+            try (Socket dialed = peer.accept();
+                    Socket accepted = new Socket(loopback, port)) {
+                greetAsN2(dialed);
+                greetAsN2(accepted);
+                try (Socket next = returns ? new Socket(loopback, port) : null) {
+                    if (returns) {
+                        greetAsN2(next);
+                    }
+
+                    try (Socket again = peer.accept()) {
+                        assertThat(new FramedSocket(again).read()).asString(UTF_8).contains("n1");
+                    }
+                }
+            }
+        }
+    }
+
+    private static void greetAsN2(Socket socket) throws IOException {
+        FramedSocket connection = new FramedSocket(socket);
+        connection.write(new String(connection.read(), UTF_8).replace("n1", "n2").getBytes(UTF_8));
+        assertThat(connection.read()).as("the verdict").isEmpty();
+        connection.write(new byte[0]);
     }
 
     @Test

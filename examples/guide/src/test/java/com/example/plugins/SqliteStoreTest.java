@@ -1,11 +1,15 @@
 package com.example.plugins;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.Storage;
 import dev.lockstep.raft.testkit.contract.StorageContract;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 class SqliteStoreTest extends StorageContract {
@@ -17,6 +21,13 @@ class SqliteStoreTest extends StorageContract {
     @Override
     protected void crash(LogStore store) throws IOException {
         store.close(); // discards what is not committed
+    }
+
+    @Test
+    void commitsUseTheFullSyncOfMacOs(@TempDir Path directory) throws IOException {
+        try (Database db = new Database(directory.resolve("test.db"))) {
+            assertThat(db.query(row -> row.getInt(1), "PRAGMA fullfsync")).containsExactly(1);
+        }
     }
 
     /** SQLite checks a deferred foreign key in the commit. */
