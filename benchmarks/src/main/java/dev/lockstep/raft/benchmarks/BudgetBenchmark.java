@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  * ({@code VmHWM}) includes a pre-touched heap of 128 MiB.
  *
  * <p>{@code --deletions} runs each {@link DeletionLoad} instead, with the default budget and a new
- * store for each round.
+ * store for each round. {@code --stores} runs the load on that many stores of one process at once.
  */
 public final class BudgetBenchmark {
     private static final String USAGE =
@@ -38,7 +38,7 @@ public final class BudgetBenchmark {
                     + " [--rounds=3] [--seconds=2]\n"
                     + "       benchmarks/run budget DIRECTORY [COMMIT...]"
                     + " --deletions[=queue,purge,large-rows,survivors,small-queues]"
-                    + " [--sizes=100,1000] [--rounds=3]";
+                    + " [--sizes=100,1000] [--stores=1] [--rounds=3]";
     private static final String CURRENT = "current";
     private static final List<String> JVM_FLAGS =
             List.of("-Xms128m", "-Xmx128m", "-XX:+AlwaysPreTouch", "-XX:+UseSerialGC");
@@ -52,6 +52,7 @@ public final class BudgetBenchmark {
     private List<BudgetCase> cases = BudgetCase.ALL;
     private List<DeletionLoad> deletions = List.of();
     private List<String> sizesMb = List.of("100", "1000");
+    private String stores = "1";
     private int rounds = 3;
     private Duration length = Duration.ofSeconds(2);
 
@@ -105,6 +106,8 @@ public final class BudgetBenchmark {
                     Stream.of(value.split(",", -1)).distinct().map(DeletionLoad::labelled).toList();
         } else if (argument.matches("--sizes=[1-9]\\d{1,4}(,[1-9]\\d{1,4})*")) {
             sizesMb = Stream.of(value.split(",", -1)).distinct().toList();
+        } else if (argument.matches("--stores=[1-9]\\d?")) {
+            stores = value;
         } else if (Files.isDirectory(releases.resolve(argument).resolve("raft-rocksdb"))) {
             if (!versions.contains(argument)) {
                 versions.add(argument);
@@ -157,7 +160,13 @@ public final class BudgetBenchmark {
             System.err.println(name + "round " + round);
             for (String version : versions) {
                 ChildJvm worker =
-                        start(version, directory, DeletionWorker.class, load.name(), sizeMb);
+                        start(
+                                version,
+                                directory,
+                                DeletionWorker.class,
+                                load.name(),
+                                sizeMb,
+                                stores);
                 try {
                     worker.awaitReady();
                     worker.send("run");

@@ -14,31 +14,50 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Phaser;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Runs a {@link DeletionLoad} on a store in the working directory. Uses only the API of 0.6.
+ * Runs a {@link DeletionLoad} on stores in the working directory, each on its own thread. Uses only
+ * the API of 0.6.
  *
  * <p>The store is synced after every 16 MB of values, four times as often as by default, because a
  * rule that compacts at each flush costs more with small flushes. After a sync, the load waits for
  * compactions, like a service that leaves them enough CPU.
  */
 public final class DeletionWorker {
-    private static final Path STORE = Path.of("data", "store");
     private static final int BATCH = 100;
     private static final int SYNC_BYTES = 16_000_000;
     private static final int SCANS_AT_REST = 30;
     private static final Duration QUIET_POLL = Duration.ofMillis(200);
     private static final Duration QUIET_CPU = Duration.ofMillis(20);
 
-    /** The figures since {@link #startMeasuring}. The scans' time is their mean. */
-    record Result(long writtenBytes, long diskBytes, long files, long scanNanos, long openNanos) {}
+    /** The figures since {@link #startMeasuring}. The scans' time is the slowest store's mean. */
+    record Result(long writtenBytes, long diskBytes, long files, long scanNanos, long openNanos) {
+        /** Each store has seen the bytes that the whole process has written. */
+        Result plus(Result other) {
+            return new Result(
+                    Math.max(writtenBytes, other.writtenBytes),
+                    diskBytes + other.diskBytes,
+                    files + other.files,
+                    Math.max(scanNanos, other.scanNanos),
+                    openNanos + other.openNanos);
+        }
+    }
 
-    private final Scripted store = new Scripted();
+    private final Path directory;
+    private final Scripted store;
+
+    /** Starts the measurement of all stores together. */
+    private final Phaser filled;
+
     private final SplittableRandom random = new SplittableRandom(1);
     private long index;
     private long unsyncedBytes;
@@ -46,13 +65,34 @@ public final class DeletionWorker {
     private long scans;
     private long scanNanos;
 
-    private DeletionWorker() {}
+    private DeletionWorker(int number, Phaser filled) {
+        directory = Path.of("data", "store-" + number);
+        store = new Scripted(directory);
+        this.filled = filled;
+    }
 
-    /** Runs a worker. The arguments are the load and the store's size in MB. */
+    /** Runs a worker. The arguments are the load, a store's size in MB, and their number. */
     public static void main(String[] arguments) throws Exception {
         DeletionLoad load = DeletionLoad.valueOf(arguments[0]);
         long bytes = Long.parseLong(arguments[1]) * 1_000_000;
-        RequestLoop.serve(String.class, () -> request -> new DeletionWorker().measure(load, bytes));
+        int stores = Integer.parseInt(arguments[2]);
+        RequestLoop.serve(String.class, () -> request -> measureAll(load, bytes, stores));
+    }
+
+    private static Result measureAll(DeletionLoad load, long bytes, int stores)
+            throws InterruptedException, ExecutionException {
+        Phaser filled = new Phaser(stores);
+        List<FutureTask<Result>> runs = new ArrayList<>();
+        for (int i = 0; i < stores; i++) {
+            DeletionWorker worker = new DeletionWorker(i, filled);
+            runs.add(new FutureTask<>(() -> worker.measure(load, bytes)));
+            new Thread(runs.get(i)).start();
+        }
+        Result total = new Result(0, 0, 0, 0, 0);
+        for (FutureTask<Result> run : runs) {
+            total = total.plus(run.get());
+        }
+        return total;
     }
 
     private Result measure(DeletionLoad load, long bytes) throws IOException {
@@ -63,7 +103,7 @@ public final class DeletionWorker {
         List<Long> sizes = tableFileSizes();
         store.close();
         long startNanos = threadCpuNanos();
-        try (Scripted reopened = new Scripted()) {
+        try (Scripted reopened = new Scripted(directory)) {
             reopened.open();
             reopened.checkData();
             return new Result(
@@ -77,6 +117,7 @@ public final class DeletionWorker {
 
     void startMeasuring() throws IOException {
         sync();
+        filled.arriveAndAwaitAdvance();
         writtenBefore = writtenBytes();
     }
 
@@ -95,8 +136,8 @@ public final class DeletionWorker {
         }
     }
 
-    private static List<Long> tableFileSizes() throws IOException {
-        return DiskUsage.files(STORE).entrySet().stream()
+    private List<Long> tableFileSizes() throws IOException {
+        return DiskUsage.files(directory).entrySet().stream()
                 .filter(file -> file.getKey().toString().endsWith(".sst"))
                 .map(file -> file.getValue())
                 .toList();
@@ -189,8 +230,8 @@ public final class DeletionWorker {
         private Consumer<Transaction> command = tx -> {};
         private Consumer<ReadView> query = view -> {};
 
-        Scripted() {
-            super(RAW, STORE);
+        Scripted(Path directory) {
+            super(RAW, directory);
         }
 
         void read(Consumer<ReadView> script) {
