@@ -24,8 +24,10 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.Env;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.MutableDBOptions;
+import org.rocksdb.Priority;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
@@ -301,6 +303,8 @@ final class Database {
 
     /** Compacts ranges in steps, between RocksDB's own. Returns false if it was cancelled. */
     boolean compact(List<KeyRange> ranges) throws IOException {
+        // All stores share one thread by default. Their compactions and a close must not wait.
+        Env.getDefault().incBackgroundThreadsIfNeeded(2, Priority.LOW);
         return call(
                 compacting,
                 () -> {

@@ -2,7 +2,6 @@ package dev.lockstep.raft.rocksdb;
 
 import dev.lockstep.raft.model.HostFinding;
 import java.io.IOException;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -31,9 +30,6 @@ final class DeletionCompactor {
 
     /** A write buffer and a segment of the Raft log, which may share the volume. */
     private static final long RESERVE_BYTES = 128 << 20;
-
-    private static final String REMEDY =
-            "Enlarge the volume or delete more rows, and take a snapshot";
 
     /** One thread for all stores, like RocksDB's own for compactions. It ends when it is idle. */
     private static final Executor THREAD =
@@ -126,7 +122,7 @@ final class DeletionCompactor {
         subtract(counted.minus(left)); // RocksDB has compacted those itself
         long cost = files.bytesToCompact(KeyRange.ALL);
         if (cost > 0 && WASTE_DIVISOR * left.bytes() >= cost) {
-            if (buffered > 0) {
+            if (buffered > 0 && !files.isLinked(KeyRange.ALL, database.path())) {
                 database.flush(true);
             }
             if (!compact(KeyRange.ALL, left.bytes())) {
@@ -183,19 +179,18 @@ final class DeletionCompactor {
     private boolean compact(KeyRange range, long deletedBytes) throws IOException {
         database.resumeCompactions(); // first, so that a checkpoint is either seen or cancels this
         StoredFiles files = database.files();
-        List<StoredFiles.File> input = files.toCompact(range);
         // A step's output exists beside its input, and a full disk would stop all writes. The
         // deleted bytes are an estimate, which may exceed the input.
-        long output =
-                database.maxStepOutput(2 * Math.abs(files.bytesToCompact(range) - deletedBytes));
-        output = Math.min(output, input.stream().mapToLong(StoredFiles.File::diskBytes).sum());
+        long kept = 2 * Math.abs(files.bytesToCompact(range) - deletedBytes);
+        long output = Math.min(database.maxStepOutput(kept), files.diskBytesToCompact(range));
         long needed = output + Math.min(output, RESERVE_BYTES);
         if (database.usableBytes() < needed) {
             String message = "deleted rows stay, because their compaction needs %,d free bytes";
-            finding = HostFinding.warning("disk", message.formatted(needed), REMEDY);
+            String remedy = "Enlarge the volume or delete more rows, and take a snapshot";
+            finding = HostFinding.warning("disk", message.formatted(needed), remedy);
             return false;
         }
-        if (input.stream().anyMatch(file -> file.isLinked(database.path()))
+        if (files.isLinked(range, database.path())
                 || !database.compact(files.partsToCompact(range))) {
             queueDiskCheck(LATER);
             return false;

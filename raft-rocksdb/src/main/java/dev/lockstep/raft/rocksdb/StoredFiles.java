@@ -37,15 +37,6 @@ record StoredFiles(List<List<File>> levels) {
         boolean deletesIn(KeyRange range) {
             return deletions > 0 && overlaps(range);
         }
-
-        /** Returns whether the file has another name, so that its deletion would free nothing. */
-        boolean isLinked(Path database) {
-            try {
-                return (int) Files.getAttribute(database.resolve(nameOf(name)), "unix:nlink") > 1;
-            } catch (IOException | UnsupportedOperationException goneOrOnWindows) {
-                return false;
-            }
-        }
     }
 
     /** Reads the counts from each file, because an open loads those of only a few. */
@@ -131,8 +122,25 @@ record StoredFiles(List<List<File>> levels) {
         return toCompact(range).stream().mapToLong(File::bytes).sum();
     }
 
+    long diskBytesToCompact(KeyRange range) {
+        return toCompact(range).stream().mapToLong(File::diskBytes).sum();
+    }
+
+    /** Returns whether a file to compact has another name, so that its space would not return. */
+    boolean isLinked(KeyRange range, Path database) {
+        return toCompact(range).stream().anyMatch(file -> links(database, file) > 1);
+    }
+
+    private static int links(Path database, File file) {
+        try {
+            return (int) Files.getAttribute(database.resolve(nameOf(file.name())), "unix:nlink");
+        } catch (IOException | UnsupportedOperationException goneOrOnWindows) {
+            return 1;
+        }
+    }
+
     /** Returns the files through which a range's deletions reach the last level. */
-    List<File> toCompact(KeyRange range) {
+    private List<File> toCompact(KeyRange range) {
         // The files of level 0 overlap, and leave it together.
         boolean startsAtTop = levels.get(0).stream().anyMatch(file -> file.deletesIn(range));
         List<File> top = startsAtTop ? levels.get(0) : List.of();

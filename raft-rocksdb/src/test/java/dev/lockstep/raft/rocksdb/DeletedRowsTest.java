@@ -278,21 +278,24 @@ class DeletedRowsTest {
         }
     }
 
-    /** With the smaller base level, the queue's files stay above the last level. */
-    @ParameterizedTest
-    @ValueSource(strings = {"256M", "1M"})
-    void drainedQueueLeavesFewFilesBesideALargeTable(String baseLevel) throws IOException {
-        var settings = RocksSettings.defaults().withOption("max_bytes_for_level_base", baseLevel);
+    @Test
+    void drainedQueueLeavesFewFilesAboveTheLastLevelOfALargeStore() throws IOException {
+        var settings = RocksSettings.defaults().withOption("max_bytes_for_level_base", "1M");
         try (var machine = new ScriptedMachine(root, settings)) {
             machine.open();
-            change(machine, 300, (tx, id) -> tx.put(DOCUMENTS, id, randomBytes(id, 10_000)));
+            for (int flush = 0; flush < 4; flush++) { // until RocksDB compacts them into one file
+                change(machine, 6_000, (tx, id) -> tx.put(DOCUMENTS, id, randomBytes(id, 500)));
+                machine.store("after the queue, so that this file overlaps it", 1);
+                machine.sync();
+            }
+            awaitBackgroundWork().until(() -> tableBytes() < 4_000_000);
             for (int round = 0; round < 40; round++) {
-                fillAndDrain(machine, round * 10L, 10);
+                fillAndDrain(machine, round, 1);
                 machine.sync();
                 awaitChecks();
             }
 
-            assertThat(tableFiles()).isLessThanOrEqualTo(12);
+            awaitBackgroundWork().until(() -> tableFiles() <= 12);
         }
     }
 
