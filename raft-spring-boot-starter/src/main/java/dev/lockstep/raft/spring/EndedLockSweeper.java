@@ -1,6 +1,7 @@
 package dev.lockstep.raft.spring;
 
 import static dev.lockstep.raft.spring.EndedLocks.BATCH_KEYS;
+import static java.lang.Integer.MAX_VALUE;
 
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedMap;
@@ -29,9 +30,9 @@ import org.slf4j.LoggerFactory;
  * Decides when to delete the entries of {@link EndedLocks}. Thread-safe.
  *
  * <p>Routine sweeps keep the quota free for other writers. They run in the background while the map
- * is large, and the first one at once, because the instance may be short-lived. A small map costs
- * no write and no thread. Sweeps run one at a time, and only a lock that the quota has refused
- * waits for one.
+ * is large, and the first one at once and on one page, because the instance may be short-lived. A
+ * small map costs no write and no thread. Sweeps run one at a time, and only a lock that the quota
+ * has refused waits for one.
  *
  * <p>A routine sweep needs two clocks to agree that a lock has ended: this instance's, and the log
  * time. A full quota is swept by this instance's clock alone, because the log time may lag.
@@ -146,7 +147,8 @@ final class EndedLockSweeper {
     private void onTimer(String name, String prefix) {
         boolean repeats = false;
         try {
-            while (onPermittedPrefix(name, each -> deleteEnded(each, false) >= BATCH_KEYS)) {}
+            boolean unused = onPermittedPrefix(name, each -> delete(each, 1, false) > 0);
+            while (onPermittedPrefix(name, each -> delete(each, MAX_VALUE, false) >= BATCH_KEYS)) {}
             repeats = onPermittedPrefix(name, this::isLarge);
         } catch (RaftException e) {
             LOG.debug("Could not delete the entries of ended ShedLock locks", e);
@@ -158,14 +160,14 @@ final class EndedLockSweeper {
     }
 
     /** Runs one sweep, and returns the number of entries that it has tried to delete. */
-    private int deleteEnded(String prefix, boolean isQuotaFull) {
+    private int delete(String prefix, int pages, boolean isQuotaFull) {
         sweeping.lock();
         try {
             long startNanos = System.nanoTime();
-            Duration margin = isQuotaFull ? Duration.ZERO : CLOCK_MARGIN;
-            List<Entry> ended = EndedLocks.scan(locks, prefix, ClockProvider.now().minus(margin));
+            Instant now = ClockProvider.now().minus(isQuotaFull ? Duration.ZERO : CLOCK_MARGIN);
+            List<Entry> ended = EndedLocks.scan(locks, prefix, now, pages);
             if (!isQuotaFull && !ended.isEmpty()) {
-                Instant confirmed = logTime().minus(margin);
+                Instant confirmed = logTime().minus(CLOCK_MARGIN);
                 ended = ended.stream().filter(each -> !each.end().isAfter(confirmed)).toList();
             }
             EndedLocks.delete(locks, ended);
@@ -216,7 +218,7 @@ final class EndedLockSweeper {
             if (!start.isBefore(pausedFrom) && start.isBefore(pausedUntil)) {
                 return false;
             }
-            if (onPermittedPrefix(name, prefix -> deleteEnded(prefix, true) > 0)) {
+            if (onPermittedPrefix(name, prefix -> delete(prefix, MAX_VALUE, true) > 0)) {
                 return true;
             }
             pausedFrom = ClockProvider.now();

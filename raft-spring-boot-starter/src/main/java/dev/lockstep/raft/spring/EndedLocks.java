@@ -31,8 +31,8 @@ final class EndedLocks {
 
     record Entry(String name, long revision, Instant end) {}
 
-    /** Reads all entries, and chooses among those that have ended by a time. */
-    static List<Entry> scan(DistributedMap locks, String prefix, Instant time) {
+    /** Reads at most that many pages, and chooses among those that have ended by a time. */
+    static List<Entry> scan(DistributedMap locks, String prefix, Instant time, int pages) {
         PriorityQueue<Entry> oldest = new PriorityQueue<>(OLDEST_FIRST.reversed());
         long ended = 0;
         String after = "";
@@ -50,7 +50,7 @@ final class EndedLocks {
                     }
                 }
             }
-        } while (page.more());
+        } while (page.more() && --pages > 0);
         long chosen = ended < BATCH_KEYS ? 0 : ended / 2;
         return oldest.stream().sorted(OLDEST_FIRST).limit(chosen).toList();
     }
