@@ -14,6 +14,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class VoterSwap {
     private static final String REPEAT =
             ". The new voters were added as learners, and get their votes once they are ready. Keep"
-                    + " the present voters until then, and repeat the call";
+                    + " the present voters and repeat the call, or remove the new ones to give up";
     private static final String TOO_FEW =
             "too few voters would remain until %s have caught up; replace them first, wait for"
                     + " their votes, and then remove the others";
@@ -40,6 +41,9 @@ public final class VoterSwap {
 
     /** The current configuration, and the earlier ones that this change may have waited in. */
     private final List<Configurations.At> attempts;
+
+    /** The voters before those attempts, or none if a restart may have lost the first. */
+    private final List<ReplicaId> formerVoters;
 
     private final Membership current;
 
@@ -57,6 +61,9 @@ public final class VoterSwap {
         current = known.membership();
         newNodes = newNodes(change);
         attempts = known.history().takeWhile(at -> hasOnlyWaitedSince(at.membership())).toList();
+        Configurations.At first = attempts.get(attempts.size() - 1);
+        boolean isKnown = first.index() == 0 || known.history().count() > attempts.size();
+        formerVoters = isKnown ? first.membership().voters() : List.of();
     }
 
     /** Returns whether a change has steps that may wait for joiners, whatever the members are. */
@@ -99,11 +106,8 @@ public final class VoterSwap {
     private boolean hasOnlyWaitedSince(Membership then) {
         return then.replicas().stream().allMatch(current::contains)
                 && current.replicas().stream()
-                        .allMatch(
-                                each ->
-                                        awaits(each, then)
-                                                || roleIn(then, each)
-                                                        .equals(roleIn(current, each)));
+                        .filter(each -> !awaits(each, then))
+                        .allMatch(each -> roleIn(then, each).equals(roleIn(current, each)));
     }
 
     private static List<Boolean> roleIn(Membership all, ReplicaId one) {
@@ -121,36 +125,31 @@ public final class VoterSwap {
 
     /** Returns the steps that earlier attempts have left. A leader of 0.8 adds plain learners. */
     List<Step> stepsLeft() {
-        List<NodeId> added =
-                attempts.stream()
-                        .flatMap(at -> at.membership().joining().stream())
-                        .filter(each -> current.isVoter(each) || current.joining().contains(each))
-                        .map(ReplicaId::node)
-                        .filter(newNodes::contains)
-                        .toList();
-        return change.steps().stream()
-                .filter(step -> !added.contains(step.node()))
-                .map(
-                        step ->
-                                newNodes.contains(step.node())
-                                        ? new Step(Action.ADD_VOTER, step.node())
-                                        : step)
-                .toList();
+        return change.steps().stream().flatMap(this::remainderOf).toList();
     }
 
-    /**
-     * Returns the refusal of this attempt, or null if the change may be made now.
-     *
-     * @param planned the membership after all steps, in which the new voters are joining
-     */
+    private Stream<Step> remainderOf(Step step) {
+        if (!newNodes.contains(step.node())) {
+            return Stream.of(step);
+        }
+        ReplicaId member = current.on(step.node());
+        boolean isAdded =
+                member != null
+                        && !formerVoters.contains(member)
+                        && (current.isVoter(member) || current.joining().contains(member));
+        return isAdded ? Stream.empty() : Stream.of(new Step(Action.ADD_VOTER, step.node()));
+    }
+
+    /** Returns why the change to the planned membership must wait or fail, or null. */
     @Nullable ChangeRefused refusal(long id, Membership planned, boolean isAtDeadline) {
         List<NodeId> leaving = leavingNodes(change);
         if (current.voters().stream().noneMatch(v -> leaving.contains(v.node()) && isRunning(v))) {
             return null;
         }
-        List<ReplicaId> awaited = new ArrayList<>();
+        List<ReplicaId> awaited = new ArrayList<>(current.voters());
+        awaited.removeIf(voter -> !newNodes.contains(voter.node()) || !isHalted(voter));
         List<ReplicaId> replacements = new ArrayList<>();
-        boolean mayProceed = isAtDeadline;
+        boolean mayProceed = isAtDeadline && awaited.isEmpty();
         for (ReplicaId joiner : planned.joining().stream().filter(j -> !j.isWitness()).toList()) {
             boolean hasFailed = learners.hasDiffered(joiner) || isHalted(joiner);
             if (newNodes.contains(joiner.node())) {
@@ -187,12 +186,10 @@ public final class VoterSwap {
 
     private String describeWait(ReplicaId joiner) {
         PromotionWait wait = learners.reasonToWait(joiner);
-        String reason = wait == null ? "is about to get its vote" : wait.description();
-        boolean isSilent = isHalted(joiner) && wait != PromotionWait.DIFFERS;
-        return "learner "
-                + joiner
-                + " "
-                + (isSilent ? "does not respond, so check whether it has halted" : reason);
+        if (isHalted(joiner) && wait != PromotionWait.DIFFERS) {
+            return joiner + " does not respond, so check whether it has halted";
+        }
+        return "learner " + joiner + " " + (wait == null ? "is ready" : wait.description());
     }
 
     /** Returns the steps that add the new voters, and are taken while the others wait. */

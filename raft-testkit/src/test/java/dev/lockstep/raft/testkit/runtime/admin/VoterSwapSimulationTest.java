@@ -352,6 +352,43 @@ class VoterSwapSimulationTest {
         assertThat(call).isCompleted();
     }
 
+    private MembershipChange swapThatHasTimedOut() {
+        start(3, 1);
+        restoreMillis = 15_000;
+        MembershipChange change = swap("n2", "n3").build();
+        assertThatThrownBy(request("n1", change)::join).hasCauseInstanceOf(NotDone.class);
+        pass(20_000);
+        restoreMillis = 0;
+        return change;
+    }
+
+    @Test
+    void repeatedSwapKeepsTheOldVotersWhileANewOneIsDown() {
+        MembershipChange change = swapThatHasTimedOut();
+        cluster.kill("n5");
+        pass(5_000);
+
+        assertThatThrownBy(request("n1", change)::join).hasMessageContaining("does not respond");
+        assertThat(members().voters()).hasSize(5);
+
+        cluster.start("n5");
+        assertThat(names(request("n1", change).join().membership().voters()))
+                .containsExactly("n1", "n4", "n5");
+    }
+
+    @Test
+    void swapIsRepeatedAfterARestartFromSnapshots() {
+        MembershipChange change = swapThatHasTimedOut();
+        group.onLeader().propose(Payload.EMPTY).join();
+        pass(1_000);
+        cluster.nodes().forEach(node -> group.on(node).snapshot().join());
+        cluster.nodes().forEach(cluster::stop);
+        cluster.nodes().forEach(cluster::start);
+
+        assertThat(names(request("n1", change).join().membership().voters()))
+                .containsExactly("n1", "n4", "n5");
+    }
+
     @Test
     void swapForAVoterThatItHasNotAddedIsRefused() {
         start(3, 1);
