@@ -433,6 +433,11 @@ public final class RaftCore {
         state.env.mayDeferAppends(allowed);
     }
 
+    /** Has a leader's drains tell every follower of an index's commit, without a heartbeat. */
+    public void announceCommitOf(long index) {
+        state.env.announcedIndex(index);
+    }
+
     /**
      * Returns whether this is a running full voter of a group with a witness, but not its leader.
      */

@@ -57,6 +57,17 @@ class FollowerTest {
     }
 
     @Test
+    void readIndexThatOvertakesItsEntriesCommitsOnlyThoseThatArrive() {
+        CoreProbe follower = follower(2, entries(1, 1, 21));
+        follower.receive(2, new ReadIndexReply(2, 7, true, 21));
+        follower.append(2, 2, at(1, 19), List.of(), 0);
+        assertThat(follower.core.commitIndex()).isEqualTo(19);
+
+        follower.append(2, 2, at(1, 19), entries(2, 20, 22), 0);
+        assertThat(follower.core.commitIndex()).isEqualTo(21);
+    }
+
+    @Test
     void unverifiedTailOfAnOlderTermIsNeverCommittedByAHeartbeat() {
         CoreProbe follower = follower(2, entries(1, 1, 21));
         follower.receive(2, new Heartbeat(2, 21, 5));

@@ -10,7 +10,9 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.AutopilotOptions;
+import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.shards.ShardStatus.Reason;
+import dev.lockstep.raft.spi.ReadLevel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -133,6 +135,33 @@ class ShardsTest {
         hosts.pass(3000);
         assertThat(shards.status().version()).isEqualTo(1);
         assertThat(hosts.held("n4")).isEmpty();
+    }
+
+    @Test
+    void callsByKeyWaitForNoHeartbeat() {
+        SimulatedHosts hosts = new SimulatedHosts(1, 2);
+        hosts.options =
+                hosts.options
+                        .with()
+                        .electionTimeout(Duration.ofSeconds(15))
+                        .heartbeatInterval(Duration.ofSeconds(5))
+                        .build();
+        hosts.found(3);
+        long value = 0;
+        for (String node : nodes(1, 3)) {
+            GroupClient shard = hosts.shards(node).forKey("a");
+            var read =
+                    shard.proposeStamped(Payload.of(++value))
+                            .thenCompose(
+                                    written ->
+                                            shard.read(
+                                                    Payload.EMPTY,
+                                                    ReadLevel.sequential(written.index())));
+            hosts.time.runFor(Duration.ofMillis(100).toNanos());
+
+            assertThat(read).isCompleted();
+            assertThat(Tally.parse(read.join())).contains(value);
+        }
     }
 
     @Test

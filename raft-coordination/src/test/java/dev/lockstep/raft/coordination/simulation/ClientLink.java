@@ -29,7 +29,7 @@ final class ClientLink {
     private final CoordinationSimulation simulation;
     private final EventLoop loop;
     private final Deque<Runnable> inFlight = new ArrayDeque<>();
-    private SimulatedNode node;
+    SimulatedNode node;
     private boolean cut;
     private int losses;
     Predicate<Payload> refused = command -> false;

@@ -40,6 +40,7 @@ public final class CoordinationSimulation implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
+    final RaftOptions options;
     final VirtualTime time;
     final SimulatedNetwork network;
     final List<SimulatedNode> nodes = new ArrayList<>();
@@ -56,7 +57,12 @@ public final class CoordinationSimulation implements AutoCloseable {
 
     /** Starts a cluster in which every clock is fast or slow by the given rate. */
     public CoordinationSimulation(long seed, long driftPpm) {
+        this(seed, driftPpm, RaftOptions.defaults());
+    }
+
+    CoordinationSimulation(long seed, long driftPpm, RaftOptions options) {
         this.driftPpm = driftPpm;
+        this.options = options;
         time = new VirtualTime(seed);
         random = time.random().fork("test");
         network = new SimulatedNetwork(time, MessageCodec.BY_REFERENCE);

@@ -4,7 +4,6 @@ import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
-import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
@@ -62,7 +61,8 @@ final class SimulatedNode {
                                             .withSegmentBytes(64 << 10))
                             .transport(simulation.network.transport(id, process, true))
                             .options(
-                                    RaftOptions.defaults()
+                                    simulation
+                                            .options
                                             .with()
                                             .snapshotEntries(100)
                                             .keptLogBytes(1024)

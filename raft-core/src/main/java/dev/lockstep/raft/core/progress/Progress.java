@@ -247,6 +247,11 @@ public final class Progress {
         sentCommit = Math.min(index, next - 1);
     }
 
+    /** Returns whether the follower was sent the whole log, but not the commit of an index. */
+    public boolean lacksOnlyCommitOf(long index, long lastIndex) {
+        return sentCommit < index && next > lastIndex && !probing && !paused && !replaced;
+    }
+
     /**
      * Returns whether appends have done the work of a periodic heartbeat, and counts the omission
      * if so.

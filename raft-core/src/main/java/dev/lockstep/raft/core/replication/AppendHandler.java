@@ -48,6 +48,9 @@ public final class AppendHandler {
      */
     private long verified;
 
+    /** The highest commit index outside an append. A read index can overtake its entries. */
+    private long reportedCommit;
+
     /** The leader that was last owed an acknowledgement, or null. */
     private @Nullable ReplicaId acknowledgeTo;
 
@@ -93,7 +96,7 @@ public final class AppendHandler {
         }
         long agreed = disk.isFull() ? lastMatching(append) : append.lastIndex();
         verified = Math.max(verified, agreed);
-        commits.commitTo(Math.min(append.commit(), agreed));
+        commits.commitTo(Math.min(Math.max(append.commit(), reportedCommit), agreed));
         acknowledgeLater(from);
     }
 
@@ -240,6 +243,7 @@ public final class AppendHandler {
      * after a restart or a campaign, learn the commit index from an idle leader.
      */
     public void commitTo(long index) {
+        reportedCommit = Math.max(reportedCommit, index);
         boolean ours = log.termAt(index) == terms.current();
         commits.commitTo(ours ? index : Math.min(index, verified));
     }

@@ -110,6 +110,25 @@ public final class Replicator {
     }
 
     /**
+     * Sends an empty append to each follower whose subscribers would otherwise wait for the next
+     * heartbeat. While entries are uncommitted, their commit or the next append makes it needless.
+     */
+    public void announceCommit() {
+        long index = env.announcedIndex();
+        long last = log.lastIndex();
+        List<Progress> all = followers.all();
+        for (int i = 0; index > 0 && commits.committed() == last && i < all.size(); i++) {
+            Progress follower = all.get(i);
+            if (follower.lacksOnlyCommitOf(index, last) && !follower.replica.isWitness()) {
+                outbox.send(
+                        follower.replica,
+                        new AppendEntries(terms.current(), log.last(), List.of(), last));
+                follower.sentCommit(last);
+            }
+        }
+    }
+
+    /**
      * Returns when the deferred entries must leave, or {@link Environment#NO_DEADLINE} if there are
      * none. That is early if another follower is late with its acknowledgement, so that a follower
      * that turns slow does not hold up commits.

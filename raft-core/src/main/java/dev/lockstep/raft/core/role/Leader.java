@@ -804,6 +804,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         } else {
             replicator.replicate();
         }
+        replicator.announceCommit();
         if (transfer != null && transfer.advance(reconfiguration.hasPendingRequest())) {
             askToCampaign(transfer.target());
         }

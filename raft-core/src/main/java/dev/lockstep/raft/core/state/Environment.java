@@ -30,6 +30,7 @@ public final class Environment {
     private long logMillis;
     private int slowdown = 1;
     private boolean mayDeferAppends;
+    private long announcedIndex;
     private boolean sharesLeadership;
 
     public Environment(RecoveredReplica recovered, RaftOptions options, long seed, long nowNanos) {
@@ -77,6 +78,15 @@ public final class Environment {
 
     public void mayDeferAppends(boolean allowed) {
         mayDeferAppends = allowed;
+    }
+
+    /** Returns the last index for which a subscriber on a follower's host may wait. */
+    public long announcedIndex() {
+        return announcedIndex;
+    }
+
+    public void announcedIndex(long index) {
+        announcedIndex = index;
     }
 
     /**

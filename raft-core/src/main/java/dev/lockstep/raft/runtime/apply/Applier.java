@@ -750,9 +750,9 @@ public final class Applier {
         return hasSessions;
     }
 
-    /** Returns whether the state machine has ever published an event. Thread-safe. */
-    public boolean publishesEvents() {
-        return collector.hasPublished();
+    /** Returns the index of the last command that published an event, or 0. Thread-safe. */
+    public long lastEventIndex() {
+        return collector.lastEventIndex();
     }
 
     // ---- stopping ----

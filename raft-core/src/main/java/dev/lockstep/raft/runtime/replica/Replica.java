@@ -367,7 +367,7 @@ public final class Replica implements GroupTurn.Owner {
         assert driver.isStopped() || driver.announced().matches(core)
                 : "unannounced " + core.role();
         snapshotInTurn(now);
-        applyTracker.start(memory.awaitsStateMachine(), applier.publishesEvents(), now);
+        applyTracker.start(memory.awaitsStateMachine(), applier.lastEventIndex() > 0, now);
         failIfHalted();
         if (!core.isDistrusted()) { // or the reads wait until the fault is reported, and then fail
             reads.run(applyTracker.submittedIndex());
@@ -392,7 +392,9 @@ public final class Replica implements GroupTurn.Owner {
         messages.resumeAppends();
         memory.beforeDrain();
         // A subscriber on a follower's host may wait for any entry.
-        core.mayDeferAppends(loop.due.isBusy(now) && !applier.publishesEvents());
+        long lastEventIndex = applier.lastEventIndex();
+        core.mayDeferAppends(loop.due.isBusy(now) && lastEventIndex == 0);
+        core.announceCommitOf(lastEventIndex);
     }
 
     private void offerRequests(long now) {

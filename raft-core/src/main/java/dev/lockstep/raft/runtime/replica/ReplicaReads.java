@@ -46,6 +46,9 @@ public final class ReplicaReads {
     /** False only if there is certainly no read, so that a turn can skip {@link #reads}. */
     private boolean hasReads;
 
+    /** Whether a sequential read or the leader is new, so that the commit index may be needed. */
+    private boolean mayNeedCommit;
+
     /** Null until the first read. */
     private @Nullable Reads reads;
 
@@ -105,6 +108,7 @@ public final class ReplicaReads {
             read.fail(differs());
         } else {
             reads().add(read, level);
+            mayNeedCommit |= level instanceof ReadLevel.Sequential;
             if (read.query() == null) {
                 warnIfStillWaiting();
             }
@@ -159,6 +163,7 @@ public final class ReplicaReads {
 
     void leaderChanged() {
         comparison.askAgain();
+        mayNeedCommit = true;
         if (reads != null) {
             reads.retry(Long.MAX_VALUE); // the former leader may never respond
         }
@@ -189,7 +194,13 @@ public final class ReplicaReads {
         }
         if (reads.hasFresh()) {
             reads.requestIndex(now, driver::step);
+        } else if (mayNeedCommit
+                && announced.leader() != null
+                && !announced.leads()
+                && reads.awaitsIndexAfter(core.commitIndex())) {
+            driver.step(reads.commitRequest()); // the next heartbeat would bring it too
         }
+        mayNeedCommit = false;
     }
 
     /** Queues the reads whose index has been submitted to the state machine. */

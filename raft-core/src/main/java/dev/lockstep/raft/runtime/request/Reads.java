@@ -148,6 +148,16 @@ public final class Reads {
         requestIndex(new Request(nowNanos, true, byLease), core);
     }
 
+    /** Returns whether a read waits for an index after the given one. */
+    public boolean awaitsIndexAfter(long index) {
+        return !ready.isEmpty() && ready.lastKey() > index;
+    }
+
+    /** Returns a request that no read waits for. Its response brings the leader's commit index. */
+    public Event.Read commitRequest() {
+        return new Event.Read(++lastId, true);
+    }
+
     private void requestIndex(Request request, Consumer<Event.Read> core) {
         request.reads.removeIf(read -> read.isConfirmed() || read.endIfAbandoned());
         if (!request.reads.isEmpty()) {

@@ -26,7 +26,7 @@ public final class EventCollector implements EventSink {
      */
     private long applying;
 
-    private volatile boolean hasPublished;
+    private volatile long lastEventIndex;
 
     /** Runs a command, and keeps its events unless it throws. */
     public Payload apply(StateMachine machine, Command command) {
@@ -87,15 +87,15 @@ public final class EventCollector implements EventSink {
         return Payload.wrap(data.toByteArray());
     }
 
-    /** Returns whether any event has reached the feed. Thread-safe. */
-    public boolean hasPublished() {
-        return hasPublished;
+    /** Returns the index of the last event that has reached the feed, or 0. Thread-safe. */
+    public long lastEventIndex() {
+        return lastEventIndex;
     }
 
     /** Makes the collected events available to subscribers. */
     public void flushTo(EventFeed feed) {
         if (finished != null) {
-            hasPublished = true;
+            lastEventIndex = finished.get(finished.size() - 1).index();
             finished.forEach(feed::publish);
             finished = null;
         }
