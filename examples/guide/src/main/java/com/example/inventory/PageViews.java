@@ -1,6 +1,7 @@
 package com.example.inventory;
 
 import dev.lockstep.raft.node.Codecs;
+import dev.lockstep.raft.rocksdb.ExpectedRows;
 import dev.lockstep.raft.rocksdb.ReadView;
 import dev.lockstep.raft.rocksdb.RocksStateMachine;
 import dev.lockstep.raft.rocksdb.Row;
@@ -23,6 +24,11 @@ final class PageViews extends RocksStateMachine<String, String, Long> {
         long views = transaction.getOrDefault(VIEWS, page, 0L) + 1;
         transaction.put(VIEWS, page, views);
         return views;
+    }
+
+    @Override
+    protected void expectRows(String page, ExpectedRows rows) {
+        rows.add(VIEWS, page);
     }
 
     @Override

@@ -88,6 +88,16 @@ public interface DurableStateMachine extends StateMachine {
     default void checkData() throws IOException {}
 
     /**
+     * Announces the next commands, so that the store can start to load their data. Some may never
+     * be applied. It must not change the state, and an exception is ignored. The default does
+     * nothing.
+     *
+     * @param commands valid only during this call; costs nothing unless it is iterated
+     * @since 0.9
+     */
+    default void expectCommands(Iterable<Payload> commands) {}
+
+    /**
      * Commits all changes since the previous commit, including a restored state, together with the
      * given notes. A crash must preserve all of this or none of it.
      *

@@ -196,6 +196,15 @@ public abstract class ForwardingStateMachine implements StateMachine, LazyResult
         delegateAs(DurableStateMachine.class).commit(notes);
     }
 
+    /**
+     * Forwards {@link DurableStateMachine#expectCommands}.
+     *
+     * @since 0.9
+     */
+    public void expectCommands(Iterable<Payload> commands) {
+        delegateAs(DurableStateMachine.class).expectCommands(commands);
+    }
+
     /** Forwards {@link DurableStateMachine#sync}. */
     public void sync() throws IOException {
         delegateAs(DurableStateMachine.class).sync();

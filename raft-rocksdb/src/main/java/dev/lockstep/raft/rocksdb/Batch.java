@@ -9,6 +9,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,7 @@ final class Batch implements RowSource {
     private final RowSource stored;
     private final DeletedRows deletedRows;
     private final DeletionSampler deletions;
+    private final Prefetcher prefetcher;
 
     /** An empty value is a deletion. */
     private final NavigableMap<byte[], Optional<byte[]>> changes =
@@ -53,6 +55,7 @@ final class Batch implements RowSource {
         this.deletedRows = new DeletedRows(database);
         this.deletions = new DeletionSampler(database::isInFiles);
         this.stored = deletedRows.latest();
+        this.prefetcher = new Prefetcher(database::load, settings.memory().limitBytes() / 8);
         this.hashesRows = settings.hashesRows();
         this.rowCache = settings.memory().rowCache();
         this.cacheOwner = rowCache == null ? 0 : rowCache.newOwner();
@@ -78,7 +81,7 @@ final class Batch implements RowSource {
     @Override
     public byte @Nullable [] get(byte[] key) {
         if (!Arrays.equals(key, lastKey)) {
-            lastValue = rowCache == null ? stored.get(key) : getThrough(rowCache, key);
+            lastValue = rowCache == null ? prefetcher.read(stored, key) : getThrough(rowCache, key);
             lastKey = key;
         }
         return lastValue;
@@ -87,10 +90,24 @@ final class Batch implements RowSource {
     private byte @Nullable [] getThrough(RowCache cache, byte[] key) {
         byte[] value = cache.get(cacheOwner, key);
         if (value == null) {
-            value = stored.get(key);
+            value = prefetcher.read(stored, key);
             cache.put(cacheOwner, key, value);
         }
         return value;
+    }
+
+    /** Starts to load the rows that {@code namer} adds, if reads are slow. */
+    void prefetch(Consumer<ExpectedRows> namer) {
+        if (prefetcher.isWorthwhile()) {
+            ExpectedRows rows = new ExpectedRows();
+            namer.accept(rows);
+            prefetcher.start(rows.keys.stream().filter(key -> !isOnHeap(key)).toList());
+        }
+    }
+
+    private boolean isOnHeap(byte[] key) {
+        return changes.containsKey(key)
+                || (rowCache != null && rowCache.get(cacheOwner, key) != null);
     }
 
     @Override

@@ -61,6 +61,7 @@ final class Database {
     private static final byte[] FLUSH_MARK = "flush-mark".getBytes(StandardCharsets.UTF_8);
     private static final byte[] DELETED_BYTES = "deleted-bytes".getBytes(StandardCharsets.UTF_8);
     private static final byte[] COUNTED_MARK = "counted-mark".getBytes(StandardCharsets.UTF_8);
+    private static final int TYPICAL_BLOCK_BYTES = 4096;
     private static final String TABLE_RECORD = "table-record/";
     private static final String LOCK_HELD = "(?s)(?!.*While open).*LOCK:.*";
 
@@ -279,6 +280,21 @@ final class Database {
                         return db.get(files, key, new byte[0]) != RocksDB.NOT_FOUND;
                     }
                 });
+    }
+
+    /**
+     * Reads a row into the cache, and returns the bytes that it takes there. Returns -1 if the read
+     * failed or the database is closed, which only a read for a command or query reports.
+     */
+    int load(byte[] key) {
+        lock.readLock().lock();
+        try {
+            return closed ? -1 : Math.max(db.get(key, new byte[0]), TYPICAL_BLOCK_BYTES);
+        } catch (RocksDBException e) {
+            return -1;
+        } finally {
+            lock.readLock().unlock();
+        }
     }
 
     long bufferedDeletions() throws IOException {

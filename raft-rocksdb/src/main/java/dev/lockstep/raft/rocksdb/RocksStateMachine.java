@@ -54,6 +54,7 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
     private final Path checkpoints;
     private final Store store;
     private final boolean hashesRows;
+    private final boolean namesRows = overridesExpectRows(getClass());
     private final HeldEvents heldEvents = new HeldEvents();
 
     /** Null until first used, because a subclass sets its fields after this constructor. */
@@ -142,6 +143,48 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
             return apply(command, transaction);
         } finally {
             transaction.finish();
+        }
+    }
+
+    /**
+     * Names the rows that a command will probably read, replace or delete. While reads are slow,
+     * the rows of many commands are then loaded in parallel. A wrong or missing key costs only
+     * time, and an exception is ignored. The default names none.
+     *
+     * <p>It runs on the apply thread, for only some commands, before earlier ones have been
+     * applied. It must have no other effect.
+     *
+     * @since 0.9
+     */
+    protected void expectRows(C command, ExpectedRows rows) {}
+
+    private static boolean overridesExpectRows(Class<?> machine) {
+        for (Class<?> type = machine;
+                type != RocksStateMachine.class;
+                type = type.getSuperclass()) {
+            try {
+                // An override for a particular command type has a bridge with this signature.
+                var unused = type.getDeclaredMethod("expectRows", Object.class, ExpectedRows.class);
+                return true;
+            } catch (NoSuchMethodException | LinkageError ignored) {
+                // Another method may name a class that is absent.
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public void expectCommands(Iterable<Payload> commands) {
+        if (namesRows) {
+            store.batch().prefetch(rows -> commands.forEach(each -> nameRows(each, rows)));
+        }
+    }
+
+    private void nameRows(Payload command, ExpectedRows rows) {
+        try {
+            expectRows(codecs.commands().decode(command), rows);
+        } catch (RuntimeException ignored) {
+            // The other commands' rows are still loaded. Applying this one reports a real fault.
         }
     }
 

@@ -318,6 +318,9 @@ public final class Applier {
                 runEnd = Math.min(i + RUN_ENTRIES, entries.size()) - 1;
                 Proposal.releaseBytes(batch.waiting, i, runEnd + 1);
             }
+            if (durable != null) {
+                durable.announce(entries, i);
+            }
             Payload result = runEntry(entry, batch);
             if (waitsForSpace) {
                 return;

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.apply;
 
+import dev.lockstep.raft.applied.SessionCommandFormat;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Fault;
@@ -7,6 +8,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.InitialStore;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.strategy.SnapshotStrategy;
 import dev.lockstep.raft.spi.DurableStateMachine;
@@ -18,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +44,9 @@ public final class DurableMachineState {
 
     /** A batch ends with the command that takes its uncommitted changes to this size. */
     private static final long MAX_PENDING_BYTES = 4 << 20;
+
+    /** Enough to keep parallel reads busy, and few enough for a cache to keep their rows. */
+    private static final int ANNOUNCED_ENTRIES = 256;
 
     private final DurableStateMachine machine;
     private final long groupKey;
@@ -71,6 +77,8 @@ public final class DurableMachineState {
 
     /** The heap that a restart would need for the results since {@link #takeSnapshotDue}. */
     private long resultBytes;
+
+    private long announcedIndex;
 
     /** Null until a replica uses this state. */
     private @Nullable StoreCondition condition;
@@ -218,6 +226,33 @@ public final class DurableMachineState {
         boolean due = resultBytes >= intervalBytes;
         resultBytes = due ? 0 : resultBytes;
         return due;
+    }
+
+    /** Announces the commands from a position of a batch on, unless they have been announced. */
+    void announce(List<Entry> entries, int from) {
+        long index = entries.get(from).index();
+        if (index <= announcedIndex || holds(index) || obsolete) {
+            return;
+        }
+        int end = Math.min(entries.size(), from + ANNOUNCED_ENTRIES);
+        announcedIndex = entries.get(end - 1).index();
+        try {
+            machine.expectCommands(
+                    () ->
+                            entries.subList(from, end).stream()
+                                    .flatMap(DurableMachineState::commandOf)
+                                    .iterator());
+        } catch (Throwable e) {
+            JvmErrors.rethrowOutOfMemory(e);
+        }
+    }
+
+    private static Stream<Payload> commandOf(Entry entry) {
+        if (entry.kind() == EntryKind.SESSION_COMMAND) {
+            return Stream.ofNullable(SessionCommandFormat.decode(entry.payload()))
+                    .map(SessionCommand::command);
+        }
+        return entry.kind() == EntryKind.COMMAND ? Stream.of(entry.payload()) : Stream.empty();
     }
 
     /** Returns whether the batch must be committed before its next command. */

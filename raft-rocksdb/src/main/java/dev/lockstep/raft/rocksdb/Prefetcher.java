@@ -1,0 +1,111 @@
+package dev.lockstep.raft.rocksdb;
+
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Loads the rows of the next commands into RocksDB's cache on other threads, while reads are slow.
+ * The apply thread waits for none of them, and reads each row itself. Confined to that thread.
+ *
+ * <p>Slow reads are counted, not averaged, because a single pause of a thread would outweigh
+ * hundreds of fast reads. Those of the other threads count too, because they make the apply
+ * thread's own fast.
+ */
+final class Prefetcher {
+    private static final int THREADS = 8;
+
+    /** A read from either cache takes under 20 µs, and one from a disk at least this long. */
+    private static final long SLOW_NANOS = 100_000;
+
+    /** One slow read in this many costs about as much as reading all of them twice. */
+    private static final int READS_PER_SLOW_READ = 16;
+
+    private static final int READS_PER_DECISION = 4 * READS_PER_SLOW_READ;
+
+    /** Shared by all stores. Work that finds no free thread is dropped, so none is ever stale. */
+    private static final Executor POOL =
+            new ThreadPoolExecutor(
+                    0,
+                    THREADS,
+                    1,
+                    TimeUnit.SECONDS,
+                    new SynchronousQueue<>(),
+                    task -> {
+                        Thread thread = new Thread(null, task, "lockstep-store-read", 0, false);
+                        thread.setDaemon(true);
+                        return thread;
+                    },
+                    new ThreadPoolExecutor.DiscardPolicy());
+
+    private final ToIntFunction<byte[]> load;
+    private final long maxBytes;
+    private final AtomicInteger reads = new AtomicInteger();
+    private final AtomicInteger slowReads = new AtomicInteger();
+    private boolean isUsed;
+    private boolean isSlow;
+
+    /**
+     * Creates a prefetcher.
+     *
+     * @param load reads a row into the cache and returns its size, or -1 if no more can be read
+     * @param maxBytes the most to load at a time, so that the cache keeps it until it is read
+     */
+    Prefetcher(ToIntFunction<byte[]> load, long maxBytes) {
+        this.load = load;
+        this.maxBytes = maxBytes;
+    }
+
+    /** Makes the apply thread's read, and times it if the state machine names its rows. */
+    byte @Nullable [] read(RowSource rows, byte[] key) {
+        if (!isUsed) {
+            return rows.get(key);
+        }
+        long startNanos = System.nanoTime();
+        byte[] value = rows.get(key);
+        record(System.nanoTime() - startNanos);
+        return value;
+    }
+
+    void record(long readNanos) {
+        if (readNanos >= SLOW_NANOS) {
+            slowReads.incrementAndGet();
+        }
+        reads.incrementAndGet();
+    }
+
+    /** Returns whether the recent reads were slow. */
+    boolean isWorthwhile() {
+        isUsed = true;
+        if (reads.get() >= READS_PER_DECISION) {
+            isSlow = (long) READS_PER_SLOW_READ * slowReads.getAndSet(0) >= reads.getAndSet(0);
+        }
+        return isSlow;
+    }
+
+    /** Starts to load rows in their order. The apply thread is about to read the first itself. */
+    void start(List<byte[]> keys) {
+        AtomicInteger next = new AtomicInteger(1);
+        AtomicLong bytes = new AtomicLong();
+        for (int i = 1; i <= THREADS && i < keys.size(); i++) {
+            POOL.execute(() -> loadSome(keys, next, bytes));
+        }
+    }
+
+    private void loadSome(List<byte[]> keys, AtomicInteger next, AtomicLong bytes) {
+        for (int i = next.getAndIncrement(); i < keys.size(); i = next.getAndIncrement()) {
+            long startNanos = System.nanoTime();
+            int size = load.applyAsInt(keys.get(i));
+            record(System.nanoTime() - startNanos);
+            if (size < 0 || bytes.addAndGet(size) > maxBytes) {
+                return;
+            }
+        }
+    }
+}
