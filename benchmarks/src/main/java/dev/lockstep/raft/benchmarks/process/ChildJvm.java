@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -45,15 +46,28 @@ public final class ChildJvm {
             Class<?> main,
             String... arguments)
             throws IOException {
+        this(directory, Map.of(), flags, classPath, main, arguments);
+    }
+
+    /** Starts the child with further environment variables. */
+    public ChildJvm(
+            @Nullable Path directory,
+            Map<String, String> environment,
+            List<String> flags,
+            String classPath,
+            Class<?> main,
+            String... arguments)
+            throws IOException {
         log = directory == null ? null : Files.createDirectories(directory).resolve("output.log");
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(flags);
         command.addAll(List.of("-cp", classPath, main.getName()));
         command.addAll(List.of(arguments));
+        ProcessBuilder builder = new ProcessBuilder(command);
+        builder.environment().putAll(environment);
         process =
-                new ProcessBuilder(command)
-                        .directory(directory == null ? null : directory.toFile())
+                builder.directory(directory == null ? null : directory.toFile())
                         .redirectError(
                                 log == null ? Redirect.INHERIT : Redirect.appendTo(log.toFile()))
                         .start();

@@ -3,6 +3,7 @@ package dev.lockstep.raft.benchmarks.coordination;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.locks.Lock;
 
 /** Runs the servers and clients of one system. */
@@ -19,9 +20,8 @@ interface Adapter {
      * Starts a server that runs until the process exits, and waits until its cluster has formed.
      *
      * @param index this server's position in {@code servers}
-     * @return the workloads that run inside the server, by name
      */
-    Map<String, Workload> serve(int index, List<Ports> servers, Path directory) throws Exception;
+    Server serve(int index, List<Ports> servers, Path directory) throws Exception;
 
     /** Opens a client with its own connections and session. It lasts until the process exits. */
     Client connect(List<Ports> servers) throws Exception;
@@ -30,6 +30,16 @@ interface Adapter {
     default Map<String, Workload> ownWorkloads(List<Ports> servers) {
         return Map.of();
     }
+
+    /**
+     * A running server.
+     *
+     * @param local opens a client that is embedded in the server, or else connected only to it
+     * @param leads tells whether the server leads the group that has the locks
+     * @param ownWorkloads the workloads inside the server that only this system has, by name
+     */
+    record Server(
+            Callable<Client> local, Callable<Boolean> leads, Map<String, Workload> ownWorkloads) {}
 
     /** A thread-safe client. */
     interface Client {

@@ -30,8 +30,8 @@ final class Cluster implements AutoCloseable {
 
     Result run(String workload, Duration length) throws IOException, InterruptedException {
         Result result =
-                workload.equals(WriteWorkload.EMBEDDED)
-                        ? runOnLeader(workload, length)
+                workload.equals(WriteWorkload.EMBEDDED) || MemberWorkloads.NAMES.contains(workload)
+                        ? runOnServer(workload, length)
                         : runOn(processes.get(SERVERS), workload, length);
         for (ChildJvm process : processes) {
             process.checkAlive();
@@ -39,8 +39,8 @@ final class Cluster implements AutoCloseable {
         return result;
     }
 
-    /** Followers return an empty result at once. */
-    private Result runOnLeader(String workload, Duration length)
+    /** Servers with another role return an empty result at once. */
+    private Result runOnServer(String workload, Duration length)
             throws IOException, InterruptedException {
         Result result = runOn(processes.get(0), workload, length);
         for (int i = 1; i < SERVERS && result.perSecond() == 0; i++) {

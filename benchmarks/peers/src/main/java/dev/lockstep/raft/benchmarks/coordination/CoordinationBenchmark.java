@@ -28,6 +28,8 @@ import picocli.CommandLine.Parameters;
  *   <li>{@code single}: one client locks and unlocks, while the others stay connected.
  *   <li>{@code watch}: one client writes a key. Latency runs from the start of the write until
  *       another client's listener is called.
+ *   <li>{@code members}: a waiter for a lock, and then a watcher, run on the leader and on a
+ *       follower. Latency runs from the start of a remote client's unlock or write.
  *   <li>{@code writes}: 256 proposals of 256 bytes are in flight, from one remote client and then
  *       from the leader's process. Only Lockstep has this cell.
  * </ul>
@@ -63,6 +65,7 @@ public final class CoordinationBenchmark implements Callable<Integer> {
         CONTENDED,
         SINGLE,
         WATCH,
+        MEMBERS,
         WRITES
     }
 
@@ -159,7 +162,9 @@ public final class CoordinationBenchmark implements Callable<Integer> {
     private List<String> workloads(Product system) {
         List<String> names = new ArrayList<>();
         for (Cell cell : new LinkedHashSet<>(cells)) {
-            if (cell != Cell.WRITES) {
+            if (cell == Cell.MEMBERS) {
+                names.addAll(MemberWorkloads.NAMES);
+            } else if (cell != Cell.WRITES) {
                 names.add(cell.name().toLowerCase(Locale.ROOT));
             } else if (system == Product.LOCKSTEP) {
                 names.addAll(List.of(WriteWorkload.REMOTE, WriteWorkload.EMBEDDED));

@@ -29,8 +29,7 @@ final class CuratorAdapter implements Adapter {
     }
 
     @Override
-    public Map<String, Workload> serve(int index, List<Ports> servers, Path directory)
-            throws Exception {
+    public Server serve(int index, List<Ports> servers, Path directory) throws Exception {
         Files.createDirectories(directory);
         Files.writeString(directory.resolve("myid"), Integer.toString(index + 1));
         Properties config = new Properties();
@@ -51,14 +50,19 @@ final class CuratorAdapter implements Adapter {
         while (!status(servers.get(index)).contains("Mode: ")) {
             Thread.sleep(100);
         }
-        return Map.of();
+        Ports own = servers.get(index);
+        return new Server(() -> connectTo(own), () -> leader(servers).equals(own), Map.of());
     }
 
     @Override
     public Client connect(List<Ports> servers) throws Exception {
+        return connectTo(leader(servers));
+    }
+
+    private static Client connectTo(Ports server) throws InterruptedException {
         CuratorFramework curator =
                 CuratorFrameworkFactory.builder()
-                        .connectString(leader(servers).clientAddress())
+                        .connectString(server.clientAddress())
                         .ensembleTracker(false)
                         .retryPolicy(new ExponentialBackoffRetry(100, 3))
                         .build();

@@ -6,7 +6,10 @@ import com.hazelcast.config.Config;
 import com.hazelcast.config.NetworkConfig;
 import com.hazelcast.core.Hazelcast;
 import com.hazelcast.core.HazelcastInstance;
+import com.hazelcast.cp.internal.RaftService;
+import com.hazelcast.cp.lock.FencedLock;
 import com.hazelcast.instance.BuildInfoProvider;
+import com.hazelcast.instance.impl.HazelcastInstanceProxy;
 import com.hazelcast.map.IMap;
 import com.hazelcast.map.listener.EntryUpdatedListener;
 import java.nio.file.Path;
@@ -38,7 +41,7 @@ final class HazelcastAdapter implements Adapter {
     }
 
     @Override
-    public Map<String, Workload> serve(int index, List<Ports> servers, Path directory)
+    public Server serve(int index, List<Ports> servers, Path directory)
             throws InterruptedException {
         Config config = new Config().setClusterName(CLUSTER);
         PROPERTIES.forEach(config::setProperty);
@@ -49,12 +52,26 @@ final class HazelcastAdapter implements Adapter {
         network.getJoin().getAutoDetectionConfig().setEnabled(false);
         network.getJoin().getMulticastConfig().setEnabled(false);
         network.getJoin().getTcpIpConfig().setEnabled(true).setMembers(addresses(servers));
-        var cp = Hazelcast.newHazelcastInstance(config).getCPSubsystem();
+        HazelcastInstance member = Hazelcast.newHazelcastInstance(config);
+        var cp = member.getCPSubsystem();
         if (!cp.getCPSubsystemManagementService()
                 .awaitUntilDiscoveryCompleted(1, TimeUnit.MINUTES)) {
             throw new IllegalStateException("the CP subsystem did not form within a minute");
         }
-        return Map.of();
+        return new Server(() -> clientOf(member), () -> leads(member), Map.of());
+    }
+
+    /** No public method tells the leader of a CP group. */
+    private static boolean leads(HazelcastInstance member) {
+        FencedLock any = member.getCPSubsystem().getLock("any");
+        boolean unused = any.isLocked(); // waits for the group's first election
+        RaftService raft =
+                ((HazelcastInstanceProxy) member)
+                        .getOriginal()
+                        .node
+                        .getNodeEngine()
+                        .getService(RaftService.SERVICE_NAME);
+        return raft.getLeadedGroups().contains(any.getGroupId());
     }
 
     @Override
@@ -65,7 +82,10 @@ final class HazelcastAdapter implements Adapter {
         config.getNetworkConfig().getAutoDetectionConfig().setEnabled(false);
         config.getNetworkConfig().getCloudConfig().setEnabled(false);
         config.getNetworkConfig().setAddresses(addresses(servers));
-        HazelcastInstance client = HazelcastClient.newHazelcastClient(config);
+        return clientOf(HazelcastClient.newHazelcastClient(config));
+    }
+
+    private static Client clientOf(HazelcastInstance client) {
         IMap<String, String> map = client.getMap("benchmark");
         return new Client() {
             @Override

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /** Lockstep with default options, file storage and remote clients. */
 final class LockstepAdapter implements Adapter {
@@ -34,8 +35,7 @@ final class LockstepAdapter implements Adapter {
     }
 
     @Override
-    public Map<String, Workload> serve(int index, List<Ports> servers, Path directory)
-            throws IOException {
+    public Server serve(int index, List<Ports> servers, Path directory) throws IOException {
         String[] peers = new String[servers.size()];
         Arrays.setAll(peers, i -> "n" + i + "=" + servers.get(i).peerAddress());
         var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -50,11 +50,16 @@ final class LockstepAdapter implements Adapter {
                         .metrics(metrics)
                         .start();
         metrics.bind(host);
-        Coordination.open(host);
+        Coordination embedded = Coordination.open(host);
         RaftGroup writes = host.open(WRITES, new NoOpStateMachine());
         ClientServer.builder().listen(servers.get(index).clientAddress()).start(host);
         writes.awaitLeader().join();
-        return Map.of(WriteWorkload.EMBEDDED, window -> writeIfLeader(writes, window));
+        RaftGroup locks = Objects.requireNonNull(host.group(Coordination.DEFAULT_GROUP));
+        locks.awaitReady().join();
+        return new Server(
+                () -> clientOf(embedded),
+                () -> locks.status().role() == Role.LEADER,
+                Map.of(WriteWorkload.EMBEDDED, window -> writeIfLeader(writes, window)));
     }
 
     private static void writeIfLeader(RaftGroup group, Window window) throws InterruptedException {
@@ -69,7 +74,10 @@ final class LockstepAdapter implements Adapter {
 
     @Override
     public Client connect(List<Ports> servers) {
-        Coordination coordination = Coordination.connect(client(servers).group("coordination"));
+        return clientOf(Coordination.connect(client(servers).group(Coordination.DEFAULT_GROUP)));
+    }
+
+    private static Client clientOf(Coordination coordination) {
         var map = coordination.map("benchmark");
         return new Client() {
             @Override

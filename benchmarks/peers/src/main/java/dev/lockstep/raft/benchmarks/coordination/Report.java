@@ -20,7 +20,7 @@ final class Report {
         rows.add(new Row(system, workload, result));
         System.out.printf(
                 Locale.ROOT,
-                "  %-15s %,9.0f/s   p50 %8.3f ms   p99 %8.3f ms%n",
+                "  %-17s %,9.0f/s   p50 %8.3f ms   p99 %8.3f ms%n",
                 workload,
                 result.perSecond(),
                 result.p50Nanos() / 1e6,
@@ -44,7 +44,7 @@ final class Report {
     private static void printRatio(String label, Row ours, Row other) {
         System.out.printf(
                 Locale.ROOT,
-                "%-34s rate %5.2f   p50 latency %5.2f%n",
+                "%-40s rate %5.2f   p50 latency %5.2f%n",
                 label,
                 ours.result().perSecond() / other.result().perSecond(),
                 (double) ours.result().p50Nanos() / other.result().p50Nanos());

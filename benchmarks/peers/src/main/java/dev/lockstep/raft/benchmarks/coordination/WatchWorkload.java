@@ -6,16 +6,17 @@ import java.util.concurrent.TimeUnit;
 
 /** Times one write after another, from its start until another client's listener is called. */
 final class WatchWorkload implements Workload {
-    private static final String KEY = "watched";
     private static final int TIMEOUT_SECONDS = 30;
 
     private final BlockingQueue<Long> notifications = new LinkedBlockingQueue<>();
     private final Adapter.Client writer;
+    private final String key;
     private long writes;
 
-    WatchWorkload(Adapter.Client writer, Adapter.Client watcher) throws Exception {
+    WatchWorkload(Adapter.Client writer, Adapter.Client watcher, String key) throws Exception {
+        this.key = key;
         this.writer = writer;
-        watcher.watch(KEY, () -> notifications.add(System.nanoTime()));
+        watcher.watch(key, () -> notifications.add(System.nanoTime()));
     }
 
     @Override
@@ -23,7 +24,7 @@ final class WatchWorkload implements Workload {
         while (window.isOpen()) {
             String value = Long.toString(++writes);
             long startNanos = System.nanoTime();
-            writer.put(KEY, value);
+            writer.put(key, value);
             Long notifiedNanos = notifications.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             if (notifiedNanos == null) {
                 throw new IllegalStateException("no notification of write " + value);

@@ -29,13 +29,23 @@ public final class Worker {
         int number = Integer.parseInt(arguments[3]);
         Map<String, Workload> workloads =
                 arguments[2].equals("server")
-                        ? adapter.serve(number, servers, Path.of("data").toAbsolutePath())
+                        ? serverWorkloads(adapter, servers, number)
                         : clientWorkloads(adapter, servers, number, Integer.parseInt(arguments[4]));
         return request -> {
             Window window = new Window(Duration.ofMillis(request.millis()), System::nanoTime);
             Objects.requireNonNull(workloads.get(request.workload())).run(window);
             return window.result();
         };
+    }
+
+    private static Map<String, Workload> serverWorkloads(
+            Adapter adapter, List<Ports> servers, int index) throws Exception {
+        Adapter.Server server = adapter.serve(index, servers, Path.of("data").toAbsolutePath());
+        var onMember = new MemberWorkloads(server, index, () -> adapter.connect(servers));
+        Map<String, Workload> workloads = new HashMap<>(server.ownWorkloads());
+        MemberWorkloads.NAMES.forEach(
+                name -> workloads.put(name, window -> onMember.run(name, window)));
+        return workloads;
     }
 
     private static Map<String, Workload> clientWorkloads(
@@ -56,7 +66,8 @@ public final class Worker {
         workloads.put("uncontended", new LockWorkload(separate, false, () -> {}));
         workloads.put("contended", new LockWorkload(shared, true, () -> {}));
         workloads.put("single", new LockWorkload(separate.subList(0, 1), false, () -> {}));
-        workloads.put("watch", new WatchWorkload(clients.get(0), adapter.connect(servers)));
+        workloads.put(
+                "watch", new WatchWorkload(clients.get(0), adapter.connect(servers), "watched"));
         return workloads;
     }
 }

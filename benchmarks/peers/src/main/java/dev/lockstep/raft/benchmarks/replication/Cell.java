@@ -6,6 +6,7 @@ import dev.lockstep.raft.benchmarks.replication.adapter.StoreMode;
 import dev.lockstep.raft.benchmarks.replication.load.Load;
 import dev.lockstep.raft.benchmarks.replication.load.Route;
 import dev.lockstep.raft.benchmarks.replication.report.Scenario;
+import java.nio.file.Files;
 import org.jspecify.annotations.Nullable;
 
 /** One load in one suite. */
@@ -26,10 +27,13 @@ record Cell(Suite suite, Load load, int groups, @Nullable StoreMode store) {
         if (store != null && !product.hasRocksDbStore()) {
             return "the adapter has no RocksDB state machine";
         }
+        if (store == StoreMode.SLOW && !Files.exists(launcher.slowReads())) {
+            return "the slow disk needs Linux and a C compiler";
+        }
         if (store != null && product.isRelease()) {
             String needed =
                     switch (store) {
-                        case UPDATE, PUT -> "RocksStateMachine";
+                        case UPDATE, SLOW, PUT -> "RocksStateMachine";
                         case UNHASHED -> "RocksSettings";
                         case CACHED -> "RowCache";
                     };

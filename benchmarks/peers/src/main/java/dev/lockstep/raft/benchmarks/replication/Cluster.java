@@ -8,6 +8,7 @@ import dev.lockstep.raft.benchmarks.replication.adapter.SharedCertificate;
 import dev.lockstep.raft.benchmarks.replication.load.Load;
 import dev.lockstep.raft.benchmarks.replication.load.Measurement;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,6 +42,7 @@ final class Cluster implements AutoCloseable {
     private final List<ChildJvm> nodes = new ArrayList<>();
     private final List<DelayProxy> proxies = new ArrayList<>();
     private final ScratchSpace scratch = new ScratchSpace();
+    private Path directory = Path.of("");
     private boolean suspended;
     private int lastLeader;
     private int groups = 1;
@@ -48,7 +50,7 @@ final class Cluster implements AutoCloseable {
     /** Starts the nodes and returns the leader. */
     ChildJvm start(Launcher launcher, Product product, Topology topology)
             throws IOException, InterruptedException {
-        Path directory = launcher.newDirectory(product.toString());
+        directory = launcher.newDirectory(product.toString());
         int size = topology.nodes();
         groups = topology.groups();
         String keyStore = topology.tls() ? SharedCertificate.create(directory, size) : null;
@@ -79,6 +81,11 @@ final class Cluster implements AutoCloseable {
         }
         spreadLeaders();
         return awaitLeader();
+    }
+
+    /** Starts the delay on the nodes that have {@link Launcher#slowReads}. */
+    void startSlowReads() throws IOException {
+        Files.writeString(directory.resolve("slow-reads"), "");
     }
 
     /** Replaces a node's process with a new one that has the same data and settings. */

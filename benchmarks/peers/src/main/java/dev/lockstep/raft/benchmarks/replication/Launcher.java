@@ -5,6 +5,7 @@ import dev.lockstep.raft.benchmarks.process.ChildJvm;
 import dev.lockstep.raft.benchmarks.process.RequestLoop;
 import dev.lockstep.raft.benchmarks.replication.adapter.NodeConfig;
 import dev.lockstep.raft.benchmarks.replication.adapter.Product;
+import dev.lockstep.raft.benchmarks.replication.adapter.StoreMode;
 import java.io.File;
 import java.io.IOException;
 import java.net.URISyntaxException;
@@ -12,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
@@ -31,7 +33,17 @@ record Launcher(Path run, Path classPaths, List<String> flags) {
         // A killed process leaves its unpacked native libraries behind.
         all.add("-Djava.io.tmpdir=" + Files.createDirectories(home.resolve(NodeConfig.DATA)));
         String json = new Gson().toJson(config);
-        return new ChildJvm(home, all, classPath(product), Worker.class, product.toString(), json);
+        Map<String, String> environment =
+                config.store() == StoreMode.SLOW
+                        ? Map.of("LD_PRELOAD", slowReads().toString())
+                        : Map.of();
+        return new ChildJvm(
+                home, environment, all, classPath(product), Worker.class, product.toString(), json);
+    }
+
+    /** Returns the library that {@code benchmarks/run} builds from {@code slow-reads.c}. */
+    Path slowReads() {
+        return classPaths.resolve("slow-reads.so").toAbsolutePath();
     }
 
     /** Returns whether a commit has been built, and has no class of this name. */

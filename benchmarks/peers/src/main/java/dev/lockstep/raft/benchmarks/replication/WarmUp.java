@@ -60,6 +60,7 @@ record WarmUp(List<Load> loads, Duration limit, long fillingWrites) {
 
     void run(Cluster cluster) throws IOException, InterruptedException {
         fill(cluster);
+        cluster.startSlowReads();
         long startNanos = System.nanoTime();
         long windowNanos = startNanos;
         // The first call loads classes, which may discard compiled code.

@@ -33,14 +33,14 @@ final class JRaftStore extends StateMachineAdapter {
         readsOldValue = mode.reads();
         this.counter = counter;
         try {
-            database = RocksDB.open(options(), directory.toString());
+            database = RocksDB.open(options(mode), directory.toString());
         } catch (RocksDBException e) {
             throw new IOException(e);
         }
         unsynced = new WriteOptions().setDisableWAL(true);
     }
 
-    private Options options() {
+    private Options options(StoreMode mode) {
         Options options =
                 new Options()
                         .setCreateIfMissing(true)
@@ -49,9 +49,10 @@ final class JRaftStore extends StateMachineAdapter {
             options.setTableFormatConfig(
                     new BlockBasedTableConfig()
                             .setFilterPolicy(new BloomFilter(10))
-                            .setBlockCache(new LRUCache(256 << 20)));
+                            .setBlockCache(
+                                    new LRUCache((mode == StoreMode.SLOW ? 16 : 256) << 20)));
         }
-        return options;
+        return mode == StoreMode.SLOW ? options.setWriteBufferSize(8 << 20) : options;
     }
 
     byte[] read(byte[] key) throws RocksDBException {

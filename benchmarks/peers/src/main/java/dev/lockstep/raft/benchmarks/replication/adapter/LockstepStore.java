@@ -1,6 +1,7 @@
 package dev.lockstep.raft.benchmarks.replication.adapter;
 
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.rocksdb.ExpectedRows;
 import dev.lockstep.raft.rocksdb.ReadView;
 import dev.lockstep.raft.rocksdb.RocksMemory;
 import dev.lockstep.raft.rocksdb.RocksSettings;
@@ -12,7 +13,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 
 /** Puts each command into {@code raft-rocksdb}. */
-final class LockstepStore extends RocksStateMachine<Payload, Payload, Payload> {
+class LockstepStore extends RocksStateMachine<Payload, Payload, Payload> {
     /** What {@link JRaftStore} has when it reads: its cache, and two write buffers of 64 MiB. */
     private static final long PEER_MEMORY_BYTES = (256L + 2 * 64) << 20;
 
@@ -30,6 +31,7 @@ final class LockstepStore extends RocksStateMachine<Payload, Payload, Payload> {
             case UPDATE -> RocksMemory.ofBytes(PEER_MEMORY_BYTES);
             case CACHED ->
                     RocksMemory.ofBytes(PEER_MEMORY_BYTES / 2).withRowCache(PEER_MEMORY_BYTES / 2);
+            case SLOW -> RocksMemory.ofBytes((16 + 2 * 8) << 20);
             case PUT, UNHASHED -> RocksMemory.shared();
         };
     }
@@ -43,9 +45,28 @@ final class LockstepStore extends RocksStateMachine<Payload, Payload, Payload> {
 
     /** Hides this class from the caller, which also runs on releases without the module. */
     static StateMachine create(Path directory, Counter counter, StoreMode mode) {
-        return mode == StoreMode.UNHASHED
-                ? new LockstepStore(directory, counter)
-                : new LockstepStore(directory, counter, mode);
+        if (mode == StoreMode.UNHASHED) {
+            return new LockstepStore(directory, counter);
+        }
+        return RocksStateMachine.class.getResource("ExpectedRows.class") == null
+                ? new LockstepStore(directory, counter, mode)
+                : Hinting.createHinting(directory, counter, mode);
+    }
+
+    /** Names its rows, which releases before 0.9 cannot. */
+    private static final class Hinting extends LockstepStore {
+        private Hinting(Path directory, Counter counter, StoreMode mode) {
+            super(directory, counter, mode);
+        }
+
+        static LockstepStore createHinting(Path directory, Counter counter, StoreMode mode) {
+            return new Hinting(directory, counter, mode);
+        }
+
+        @Override
+        protected void expectRows(Payload command, ExpectedRows rows) {
+            rows.add(Payload.wrap(StoreKeys.of(command.asByteBuffer())));
+        }
     }
 
     @Override
