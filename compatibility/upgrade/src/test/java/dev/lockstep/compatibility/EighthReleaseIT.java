@@ -21,7 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <ul>
  *   <li>Swaps: each version's leader keeps the old voter while the new one is not ready. The other
- *       version's leader ends that swap. Every request is forwarded between the versions.
+ *       version's leader ends that swap: after a rollback, by the removal alone. Every request is
+ *       forwarded between the versions.
  *   <li>Deleted rows: each version opens a store that the other has compacted, and adds to the
  *       other's count of deleted bytes.
  *   <li>ShedLock: each version's provider honors the other's entries, which have no TTL.
@@ -113,6 +114,10 @@ class EighthReleaseIT {
         leaving.open(Behavior.CORRECT);
         newcomer.open(Behavior.CORRECT);
         newcomer.await("1", "read");
+        if (founder.equals("n2")) { // rolled back, so its leader refuses to add the voter again
+            newcomer.awaitRole("voter");
+            leaving.change(Action.REMOVE, "absent|changing");
+        }
 
         CoordinationCluster.poll(
                 () ->
