@@ -16,6 +16,11 @@
 
 static _Atomic off64_t next_offset[DESCRIPTORS];
 
+static int has_started(void) {
+    static _Atomic int started;
+    return started || (started = access("../slow-reads", F_OK) == 0);
+}
+
 static int is_table_file(int fd) {
     char link[32], path[4096];
     snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
@@ -25,8 +30,11 @@ static int is_table_file(int fd) {
 
 ssize_t pread64(int fd, void *buffer, size_t count, off64_t offset) {
     int continues = atomic_exchange(&next_offset[(unsigned) fd % DESCRIPTORS], offset + count) == offset;
-    if (!continues && access("../slow-reads", F_OK) == 0 && is_table_file(fd)) {
-        prctl(PR_SET_TIMERSLACK, 1); /* the default would add up to 50 microseconds */
+    if (!continues && has_started() && is_table_file(fd)) {
+        static _Thread_local int is_exact;
+        if (!is_exact) {
+            is_exact = prctl(PR_SET_TIMERSLACK, 1) == 0; /* the default would add up to 50 microseconds */
+        }
         nanosleep(&(struct timespec) {0, 400000}, NULL);
     }
     return syscall(SYS_pread64, fd, buffer, count, offset);

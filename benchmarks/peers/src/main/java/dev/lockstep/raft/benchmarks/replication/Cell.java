@@ -27,13 +27,13 @@ record Cell(Suite suite, Load load, int groups, @Nullable StoreMode store) {
         if (store != null && !product.hasRocksDbStore()) {
             return "the adapter has no RocksDB state machine";
         }
-        if (store == StoreMode.SLOW && !Files.exists(launcher.slowReads())) {
+        if (store != null && store.isSlow() && !Files.exists(launcher.slowReads())) {
             return "the slow disk needs Linux and a C compiler";
         }
         if (store != null && product.isRelease()) {
             String needed =
                     switch (store) {
-                        case UPDATE, SLOW, PUT -> "RocksStateMachine";
+                        case UPDATE, SLOW, ALONE, PUT -> "RocksStateMachine";
                         case UNHASHED -> "RocksSettings";
                         case CACHED -> "RowCache";
                     };

@@ -33,8 +33,9 @@ record Launcher(Path run, Path classPaths, List<String> flags) {
         // A killed process leaves its unpacked native libraries behind.
         all.add("-Djava.io.tmpdir=" + Files.createDirectories(home.resolve(NodeConfig.DATA)));
         String json = new Gson().toJson(config);
+        StoreMode store = config.store();
         Map<String, String> environment =
-                config.store() == StoreMode.SLOW
+                store != null && store.isSlow()
                         ? Map.of("LD_PRELOAD", slowReads().toString())
                         : Map.of();
         return new ChildJvm(

@@ -49,10 +49,9 @@ final class JRaftStore extends StateMachineAdapter {
             options.setTableFormatConfig(
                     new BlockBasedTableConfig()
                             .setFilterPolicy(new BloomFilter(10))
-                            .setBlockCache(
-                                    new LRUCache((mode == StoreMode.SLOW ? 16 : 256) << 20)));
+                            .setBlockCache(new LRUCache((mode.isSlow() ? 16 : 256) << 20)));
         }
-        return mode == StoreMode.SLOW ? options.setWriteBufferSize(8 << 20) : options;
+        return mode.isSlow() ? options.setWriteBufferSize(8 << 20) : options;
     }
 
     byte[] read(byte[] key) throws RocksDBException {

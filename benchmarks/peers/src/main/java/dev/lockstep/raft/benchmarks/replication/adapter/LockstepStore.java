@@ -31,7 +31,7 @@ class LockstepStore extends RocksStateMachine<Payload, Payload, Payload> {
             case UPDATE -> RocksMemory.ofBytes(PEER_MEMORY_BYTES);
             case CACHED ->
                     RocksMemory.ofBytes(PEER_MEMORY_BYTES / 2).withRowCache(PEER_MEMORY_BYTES / 2);
-            case SLOW -> RocksMemory.ofBytes((16 + 2 * 8) << 20);
+            case SLOW, ALONE -> RocksMemory.ofBytes((16 + 2 * 8) << 20);
             case PUT, UNHASHED -> RocksMemory.shared();
         };
     }

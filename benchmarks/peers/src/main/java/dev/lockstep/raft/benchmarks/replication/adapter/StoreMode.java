@@ -10,6 +10,8 @@ public enum StoreMode {
     CACHED,
     /** Like {@link #UPDATE}, with a cache for a tenth of the rows, on a disk that reads slowly. */
     SLOW,
+    /** Like {@link #SLOW}, on one node, which then has the machine's CPUs to itself. */
+    ALONE,
     /** Writes without reading, with each system's defaults. */
     PUT,
     /** Like {@link #PUT}, but Lockstep keeps no hash of the rows, and so looks up no old value. */
@@ -17,7 +19,12 @@ public enum StoreMode {
 
     /** Returns whether commands read, so that both systems' databases are tuned for reads. */
     public boolean reads() {
-        return this == UPDATE || this == CACHED || this == SLOW;
+        return this == UPDATE || this == CACHED || isSlow();
+    }
+
+    /** Returns whether the store is larger than its cache, and on a slow disk. */
+    public boolean isSlow() {
+        return this == SLOW || this == ALONE;
     }
 
     @Override
