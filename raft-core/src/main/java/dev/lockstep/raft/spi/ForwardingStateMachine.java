@@ -197,7 +197,8 @@ public abstract class ForwardingStateMachine implements StateMachine, LazyResult
     }
 
     /**
-     * Forwards {@link DurableStateMachine#expectCommands}.
+     * Forwards {@link DurableStateMachine#expectCommands}. A wrapper that changes the commands'
+     * bytes changes them here too, or else the delegate reads nothing ahead.
      *
      * @since 0.9
      */

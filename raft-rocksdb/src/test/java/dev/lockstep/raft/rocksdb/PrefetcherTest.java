@@ -148,7 +148,7 @@ class PrefetcherTest {
                 case RIGHT -> rows.add(COUNTS, number % 10);
                 case WRONG -> rows.add(Table.of("other", Table.STRING, Table.LONG), "" + number);
                 case EXCEPTION -> throw new IllegalStateException("a faulty hint");
-                case ERROR -> throw new StackOverflowError("a faulty hint");
+                case ERROR -> throw new OutOfMemoryError("a faulty hint");
             }
         }
     }

@@ -242,8 +242,8 @@ public final class DurableMachineState {
                             entries.subList(from, end).stream()
                                     .flatMap(DurableMachineState::commandOf)
                                     .iterator());
-        } catch (Throwable e) {
-            JvmErrors.rethrowOutOfMemory(e);
+        } catch (Throwable ignored) {
+            // Even a lack of memory may be only the hint's. A real one recurs in the command.
         }
     }
 

@@ -157,15 +157,16 @@ public final class ReplicaReads {
     }
 
     void refused(Effect.ReadRefused effect) {
-        pause.start();
-        reads().refused(effect.id());
+        if (reads().refused(effect.id())) {
+            pause.start();
+        }
     }
 
     void leaderChanged() {
         comparison.askAgain();
         mayNeedCommit = true;
         if (reads != null) {
-            reads.retry(Long.MAX_VALUE); // the former leader may never respond
+            reads.leaderChanged();
         }
     }
 
@@ -194,11 +195,8 @@ public final class ReplicaReads {
         }
         if (reads.hasFresh()) {
             reads.requestIndex(now, driver::step);
-        } else if (mayNeedCommit
-                && announced.leader() != null
-                && !announced.leads()
-                && reads.awaitsIndexAfter(core.commitIndex())) {
-            driver.step(reads.commitRequest()); // the next heartbeat would bring it too
+        } else if (mayNeedCommit && announced.leader() != null && !announced.leads()) {
+            reads.requestCommit(core.commitIndex(), core.lastIndex(), driver::step);
         }
         mayNeedCommit = false;
     }

@@ -49,6 +49,10 @@ public final class Reads {
     private List<PendingRead<?>> freshByLease = Collections.emptyList();
     private long lastId;
 
+    // The awaited index and the log's last, at the latest request for the commit index.
+    private long askedForIndex;
+    private long askedAtIndex;
+
     /** The index of the latest confirmed request, or -1. */
     private long confirmedIndex = -1;
 
@@ -148,14 +152,24 @@ public final class Reads {
         requestIndex(new Request(nowNanos, true, byLease), core);
     }
 
-    /** Returns whether a read waits for an index after the given one. */
-    public boolean awaitsIndexAfter(long index) {
-        return !ready.isEmpty() && ready.lastKey() > index;
+    /**
+     * Requests the leader's commit index if a read waits for a later index than this replica's. No
+     * read waits for the response. The same request is not repeated until the log or the leader
+     * changes, so that a caller who polls for a future index lets the group become quiescent.
+     */
+    public void requestCommit(long commitIndex, long lastIndex, Consumer<Event.Read> core) {
+        long awaited = ready.isEmpty() ? 0 : ready.lastKey();
+        if (awaited > commitIndex && (awaited != askedForIndex || lastIndex != askedAtIndex)) {
+            askedForIndex = awaited;
+            askedAtIndex = lastIndex;
+            core.accept(new Event.Read(++lastId, true));
+        }
     }
 
-    /** Returns a request that no read waits for. Its response brings the leader's commit index. */
-    public Event.Read commitRequest() {
-        return new Event.Read(++lastId, true);
+    /** Repeats all requests, because the former leader may never respond. */
+    public void leaderChanged() {
+        askedForIndex = 0;
+        retry(Long.MAX_VALUE);
     }
 
     private void requestIndex(Request request, Consumer<Event.Read> core) {
@@ -201,12 +215,14 @@ public final class Reads {
         return requests.isEmpty() ? null : requests.remove(id);
     }
 
-    /** Queues the reads of a refused request for a retry. */
-    public void refused(long id) {
+    /** Queues the reads of a refused request for a retry, and returns whether it had any. */
+    public boolean refused(long id) {
         Request refused = removeRequest(id);
-        if (refused != null && !refused.retried) {
-            requeue(refused);
+        if (refused == null || refused.retried) {
+            return false;
         }
+        requeue(refused);
+        return true;
     }
 
     /** Returns whether the request was retried and no read still needs its response. */

@@ -30,6 +30,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -136,6 +138,13 @@ class PromptFollowerTest {
         }
     }
 
+    private String otherFollower() {
+        return cluster.nodes().stream()
+                .filter(each -> !each.equals(node) && !each.equals(group.leader()))
+                .findAny()
+                .orElseThrow();
+    }
+
     private <T> T promptly(CompletableFuture<T> call) {
         cluster.pass(ROUND_TRIPS);
         assertThat(call).isCompleted();
@@ -200,11 +209,7 @@ class PromptFollowerTest {
     void sequentialReadAsksANewLeaderToo() {
         RaftGroup replica = start(Place.FOLLOWER, 1);
         RaftGroup leader = group.onLeader();
-        String next =
-                cluster.nodes().stream()
-                        .filter(each -> !each.equals(node) && !each.equals(group.leader()))
-                        .findAny()
-                        .orElseThrow();
+        String next = otherFollower();
         long last = leader.proposeStamped(SILENT).join().index();
         var read = replica.read(Payload.EMPTY, ReadLevel.sequential(last + 1));
         cluster.pass(ROUND_TRIPS);
@@ -226,6 +231,41 @@ class PromptFollowerTest {
         cluster.pass(Duration.ofSeconds(90));
         assertThat(readAt(replica, written)).isEqualTo(written.answer());
         assertThat(ahead).isNotDone();
+    }
+
+    @RepeatedTest(30)
+    void lateRefusalOfTheFormerLeaderDelaysNoCall(RepetitionInfo repetition) {
+        int seed = repetition.getCurrentRepetition();
+        RaftGroup replica = start(Place.FOLLOWER, seed);
+        String next = otherFollower();
+        RaftGroup leader = group.onLeader();
+        long index = leader.proposeStamped(SILENT).join().index();
+        var unusedTransfer = leader.transferLeadership(NodeId.of(next));
+        for (int i = 0; i < 40; i++) {
+            var unused =
+                    replica.read(
+                            Payload.EMPTY,
+                            i < seed % 10 ? ReadLevel.sequential(index) : ReadLevel.LINEARIZABLE);
+            cluster.pass(Duration.ofNanos(200_000));
+        }
+        cluster.pass(ROUND_TRIPS);
+
+        assertThat(promptly(replica.propose(SILENT)).asLong()).isEqualTo(2);
+    }
+
+    @Test
+    void pollingForAFutureIndexLetsTheGroupBecomeQuiescent() {
+        RaftGroup replica = start(Place.QUIESCENT_FOLLOWER, 1);
+        long next = replica.proposeStamped(SILENT).join().index() + 1;
+        for (int poll = 0; poll < 10; poll++) {
+            var unused = replica.read(Payload.EMPTY, ReadLevel.sequential(next));
+            cluster.pass(SLEEP_AFTER.dividedBy(2));
+        }
+        assertThat(quiescent).contains(node);
+
+        Stamped written = replica.proposeStamped(SILENT).join();
+
+        assertThat(readAt(replica, written)).isEqualTo(written.answer());
     }
 
     @Test
