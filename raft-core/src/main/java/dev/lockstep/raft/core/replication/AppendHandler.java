@@ -48,8 +48,8 @@ public final class AppendHandler {
      */
     private long verified;
 
-    /** The highest commit index outside an append. A read index can overtake its entries. */
-    private long reportedCommit;
+    /** The highest read index, which is committed, and may have overtaken its entries. */
+    private long readIndex;
 
     /** The leader that was last owed an acknowledgement, or null. */
     private @Nullable ReplicaId acknowledgeTo;
@@ -96,7 +96,8 @@ public final class AppendHandler {
         }
         long agreed = disk.isFull() ? lastMatching(append) : append.lastIndex();
         verified = Math.max(verified, agreed);
-        commits.commitTo(Math.min(Math.max(append.commit(), reportedCommit), agreed));
+        commits.commitTo(Math.min(append.commit(), agreed));
+        commits.commitTo(Math.min(readIndex, agreed));
         acknowledgeLater(from);
     }
 
@@ -243,9 +244,14 @@ public final class AppendHandler {
      * after a restart or a campaign, learn the commit index from an idle leader.
      */
     public void commitTo(long index) {
-        reportedCommit = Math.max(reportedCommit, index);
         boolean ours = log.termAt(index) == terms.current();
         commits.commitTo(ours ? index : Math.min(index, verified));
+    }
+
+    /** Adopts a read index as the commit index, now or once its entries have arrived. */
+    public void onReadIndex(long index) {
+        readIndex = Math.max(readIndex, index);
+        commitTo(index);
     }
 
     private void acknowledgeLater(@Nullable ReplicaId leader) {

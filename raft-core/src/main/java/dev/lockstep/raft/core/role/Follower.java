@@ -488,7 +488,7 @@ public final class Follower extends RoleState {
         }
         state.health.fullDiskLag.committed(reply.index());
         // The read index is committed; adopting it avoids waiting for the next heartbeat.
-        appends.commitTo(reply.index());
+        appends.onReadIndex(reply.index());
         state.outbox.add(new Effect.ReadReady(reply.id(), reply.index()));
     }
 
