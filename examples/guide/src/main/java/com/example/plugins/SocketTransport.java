@@ -14,8 +14,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.net.SocketException;
-import java.net.SocketTimeoutException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -138,7 +136,7 @@ final class SocketTransport implements Transport {
                 while (true) {
                     deliver(frames, connection.read(), address.node());
                 }
-            } catch (SocketTimeoutException | SocketException silentOrReplaced) {
+            } finally {
                 peer.dialed.close(); // writes to a vanished machine would succeed for minutes
             }
         }
