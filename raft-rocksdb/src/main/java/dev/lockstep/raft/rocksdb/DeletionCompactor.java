@@ -39,11 +39,7 @@ final class DeletionCompactor {
                     0,
                     TimeUnit.SECONDS,
                     new LinkedBlockingQueue<>(),
-                    task -> {
-                        Thread thread = new Thread(null, task, "lockstep-store-compact", 0, false);
-                        thread.setDaemon(true);
-                        return thread;
-                    });
+                    task -> Store.newThread(task, "compact"));
 
     /** Nothing signals the end of a checkpoint, and each later sync may be that of the next one. */
     private static final Executor LATER =
@@ -71,17 +67,13 @@ final class DeletionCompactor {
         this.database = database;
     }
 
-    /** Adds the rows that a write has deleted. */
+    /** Adds the rows that a write has deleted, or a negative count after a compaction. */
     synchronized void add(DeletedBytes more) {
         deleted = deleted.plus(more);
     }
 
     synchronized DeletedBytes deleted() {
         return deleted;
-    }
-
-    private synchronized void subtract(DeletedBytes gone) {
-        deleted = deleted.minus(gone);
     }
 
     /** Records that a scan of a range has stepped over deleted rows. */
@@ -119,7 +111,7 @@ final class DeletionCompactor {
         long buffered = database.bufferedDeletions();
         StoredFiles files = database.files();
         DeletedBytes left = counted.limitTo(buffered + files.deletions());
-        subtract(counted.minus(left)); // RocksDB has compacted those itself
+        add(left.minus(counted)); // RocksDB has compacted those itself
         long cost = files.bytesToCompact(KeyRange.ALL);
         if (cost > 0 && WASTE_DIVISOR * left.bytes() >= cost) {
             if (buffered > 0 && !files.isLinked(KeyRange.ALL, database.path())) {
@@ -128,7 +120,7 @@ final class DeletionCompactor {
             if (!compact(KeyRange.ALL, left.bytes())) {
                 return;
             }
-            subtract(left);
+            add(DeletedBytes.NONE.minus(left));
             files = database.files();
         }
         finding = null;
@@ -190,8 +182,10 @@ final class DeletionCompactor {
             finding = HostFinding.warning("disk", message.formatted(needed), remedy);
             return false;
         }
+        // A file of level 0 spans many tables. Once it is split, the deletions have narrow ranges.
         if (files.isLinked(range, database.path())
-                || !database.compact(files.partsToCompact(range))) {
+                || !database.compact(files.keyInLevelZero(range))
+                || !database.compact(database.files().partsToCompact(range))) {
             queueDiskCheck(LATER);
             return false;
         }

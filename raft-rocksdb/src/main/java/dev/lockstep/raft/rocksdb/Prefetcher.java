@@ -37,11 +37,7 @@ final class Prefetcher {
                     1,
                     TimeUnit.SECONDS,
                     new SynchronousQueue<>(),
-                    task -> {
-                        Thread thread = new Thread(null, task, "lockstep-store-read", 0, false);
-                        thread.setDaemon(true);
-                        return thread;
-                    },
+                    task -> Store.newThread(task, "read"),
                     new ThreadPoolExecutor.DiscardPolicy());
 
     private final ToIntFunction<byte[]> load;

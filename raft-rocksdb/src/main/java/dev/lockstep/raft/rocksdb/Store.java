@@ -209,11 +209,13 @@ final class Store {
         deletions =
                 deletions.thenRunAsync(
                         () -> StoreDirectory.delete(files),
-                        task -> {
-                            Thread thread = new Thread(task, "lockstep-store-deletion");
-                            thread.setDaemon(true);
-                            thread.start();
-                        });
+                        task -> newThread(task, "deletion").start());
+    }
+
+    static Thread newThread(Runnable task, String job) {
+        Thread thread = new Thread(null, task, "lockstep-store-" + job, 0, false);
+        thread.setDaemon(true);
+        return thread;
     }
 
     /** Does not wait for a restore or a commit. */

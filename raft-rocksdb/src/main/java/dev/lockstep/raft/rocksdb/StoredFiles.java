@@ -118,6 +118,16 @@ record StoredFiles(List<List<File>> levels) {
         return parts;
     }
 
+    /** Returns one key, if any, whose compaction takes a range's deletions out of level 0. */
+    List<KeyRange> keyInLevelZero(KeyRange range) {
+        return levels.get(0).stream()
+                .filter(file -> file.deletesIn(range))
+                .map(file -> file.keys().intersect(range).from())
+                .map(key -> new KeyRange(key, KeyRange.successor(key)))
+                .limit(1)
+                .toList();
+    }
+
     long bytesToCompact(KeyRange range) {
         return toCompact(range).stream().mapToLong(File::bytes).sum();
     }
@@ -142,8 +152,7 @@ record StoredFiles(List<List<File>> levels) {
     /** Returns the files through which a range's deletions reach the last level. */
     private List<File> toCompact(KeyRange range) {
         // The files of level 0 overlap, and leave it together.
-        boolean startsAtTop = levels.get(0).stream().anyMatch(file -> file.deletesIn(range));
-        List<File> top = startsAtTop ? levels.get(0) : List.of();
+        List<File> top = keyInLevelZero(range).isEmpty() ? List.of() : levels.get(0);
         List<File> input = new ArrayList<>(top);
         Optional<KeyRange> above = top.stream().map(File::keys).reduce(KeyRange::span);
         for (List<File> level : levels.subList(1, levels.size())) {

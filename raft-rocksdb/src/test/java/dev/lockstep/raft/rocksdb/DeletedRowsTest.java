@@ -384,6 +384,38 @@ class DeletedRowsTest {
     }
 
     @Test
+    void purgeDoesNotRewriteATableBetweenItsDeletionsAndItsWrites() throws IOException {
+        Table<Long, Payload> kept = Table.of("kept", Table.LONG, Table.BYTES);
+        RocksSettings small =
+                RocksSettings.defaults()
+                        .withOption("target_file_size_base", "128K")
+                        .withOption("max_bytes_for_level_base", "4M")
+                        .withOption("level0_file_num_compaction_trigger", "2");
+        try (var machine = new ScriptedMachine(root, small)) {
+            machine.open();
+            for (var table : List.of(DOCUMENTS, kept)) {
+                change(machine, 300, (tx, id) -> tx.put(table, id, randomBytes(id, 10_000)));
+                change(machine, 1, (tx, id) -> tx.put(QUEUE, id, "so that the files overlap"));
+                machine.sync();
+            }
+            awaitBackgroundWork().until(() -> tableFiles() > 40 && tableBytes() < 6_500_000);
+            List<Path> before = TableFiles.tableFiles(root.resolve("db-0"));
+            change(
+                    machine,
+                    300,
+                    (tx, id) -> {
+                        tx.delete(DOCUMENTS, id);
+                        tx.put(QUEUE, id, "receipt");
+                    });
+            machine.sync();
+
+            awaitBackgroundWork().until(() -> tableBytes() < 3_500_000);
+            awaitChecks();
+            assertThat(before).filteredOn(Files::exists).hasSizeGreaterThan(before.size() / 3);
+        }
+    }
+
+    @Test
     void busyQueueNeitherFlushesNorRewritesOtherTables() throws IOException {
         try (var machine = ScriptedMachine.opened(root)) {
             machine.run(tx -> tx.put(QUEUE, -1L, "stuck"));
