@@ -74,11 +74,7 @@ final class EndedLockSweeper {
     private Instant pausedFrom = Instant.MIN;
     private Instant pausedUntil = Instant.MIN;
 
-    /**
-     * Creates a sweeper.
-     *
-     * @param timer runs a task, which may block, after a delay in nanoseconds
-     */
+    /** Creates a sweeper whose timer runs a task, which may block, after some nanoseconds. */
     EndedLockSweeper(
             Coordination coordination, DistributedMap locks, ObjLongConsumer<Runnable> timer) {
         this.coordination = coordination;
@@ -129,6 +125,14 @@ final class EndedLockSweeper {
             } finally {
                 setTimerIf(isLarge, name, known, count == null ? 0 : CLOCK_MARGIN.toNanos());
             }
+        }
+    }
+
+    /** Waits for the first page's sweep, if it runs, because the instance may be about to exit. */
+    void onUnlock() {
+        if (sweepNanos == 0) {
+            sweeping.lock();
+            sweeping.unlock();
         }
     }
 

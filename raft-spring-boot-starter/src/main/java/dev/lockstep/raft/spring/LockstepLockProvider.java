@@ -140,6 +140,7 @@ public final class LockstepLockProvider implements ExtensibleLockProvider {
             call(
                     lockConfiguration,
                     () -> isAhead(until) ? putIf(revision, name, until) : locks.commit(deletion));
+            sweeper.onUnlock();
         }
 
         @Override

@@ -31,8 +31,11 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
@@ -199,6 +202,32 @@ class EndedLocksTest {
         assertThat(map.list("file/").entries()).hasSize(300);
     }
 
+    @Test
+    void jobWithoutWorkDeletesEndedEntriesBeforeItExits() {
+        IntStream.range(0, 300).forEach(i -> map.put("file/" + i, Instant.EPOCH.toString()));
+        Thread job = Thread.currentThread();
+        AtomicBoolean isUnlocking = new AtomicBoolean();
+        CompletableFuture<Void> isSweeping = new CompletableFuture<>();
+        Runnable slowScan =
+                () -> {
+                    isSweeping.complete(null);
+                    await().until(() -> isUnlocking.get() && isParkedInSweeper(job));
+                };
+        try (Coordination instance = afterRead(1, thread -> !thread.equals(job), slowScan)) {
+            SimpleLock held = lock(instance, "job").orElseThrow();
+            isSweeping.join();
+            isUnlocking.set(true);
+            held.unlock();
+        }
+
+        assertThat(map.list("file/").entries()).hasSizeLessThanOrEqualTo(150);
+    }
+
+    private static boolean isParkedInSweeper(Thread thread) {
+        return Stream.of(thread.getStackTrace())
+                .anyMatch(frame -> frame.getClassName().equals(EndedLockSweeper.class.getName()));
+    }
+
     private LockstepLockProvider withManualTimer(Coordination instance) {
         return new LockstepLockProvider(instance, (task, nanos) -> timers.add(task));
     }
@@ -310,7 +339,10 @@ class EndedLocksTest {
      * Returns a client that runs an action before it returns the answer to this thread's nth read.
      */
     private Coordination afterRead(int n, Runnable action) {
-        Thread test = Thread.currentThread();
+        return afterRead(n, Thread.currentThread()::equals, action);
+    }
+
+    private Coordination afterRead(int n, Predicate<Thread> isReader, Runnable action) {
         AtomicInteger reads = new AtomicInteger();
         return Coordination.connect(
                 (GroupClient)
@@ -320,7 +352,7 @@ class EndedLocksTest {
                                 (proxy, method, arguments) -> {
                                     Object result = method.invoke(member.group(), arguments);
                                     if (method.getName().equals("readStamped")
-                                            && Thread.currentThread().equals(test)
+                                            && isReader.test(Thread.currentThread())
                                             && reads.incrementAndGet() == n) {
                                         ((CompletableFuture<?>) result).join();
                                         action.run();
