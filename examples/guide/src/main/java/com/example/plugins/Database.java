@@ -10,7 +10,6 @@ import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -34,10 +33,8 @@ final class Database implements AutoCloseable {
     Database(Path file) throws IOException {
         try {
             connection = DriverManager.getConnection("jdbc:sqlite:" + file + SETTINGS);
-            try (Statement pragma = connection.createStatement()) {
-                // macOS needs it for durability. The driver's own setting misspells it.
-                pragma.execute("PRAGMA fullfsync = ON");
-            }
+            // macOS needs it for durability. The driver's own setting misspells it.
+            update("PRAGMA fullfsync = ON");
             connection.setAutoCommit(false);
         } catch (SQLException e) {
             boolean isLocked = e.getErrorCode() == SQLITE_BUSY;
