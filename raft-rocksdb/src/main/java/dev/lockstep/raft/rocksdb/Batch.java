@@ -92,6 +92,8 @@ final class Batch implements RowSource {
         if (value == null) {
             value = prefetcher.read(stored, key);
             cache.put(cacheOwner, key, value);
+        } else {
+            prefetcher.recordHit();
         }
         return value;
     }

@@ -69,6 +69,13 @@ final class Prefetcher {
         return value;
     }
 
+    /** Counts a read from the row cache, without which its few misses would decide alone. */
+    void recordHit() {
+        if (isUsed) {
+            reads.incrementAndGet();
+        }
+    }
+
     void record(long readNanos) {
         if (readNanos >= SLOW_NANOS) {
             slowReads.incrementAndGet();

@@ -59,6 +59,16 @@ class PrefetcherTest {
     }
 
     @Test
+    void fewSlowMissesOfTheRowCacheDoNotStartIt() {
+        Prefetcher prefetcher = new Prefetcher(key -> 0, 0);
+        assertThat(prefetcher.isWorthwhile()).isFalse();
+        observe(prefetcher, 100, DISK_NANOS);
+        IntStream.range(0, 10_000).forEach(each -> prefetcher.recordHit());
+
+        assertThat(prefetcher.isWorthwhile()).isFalse();
+    }
+
+    @Test
     void stopsOnceTheCacheIsWarm() {
         Prefetcher prefetcher = new Prefetcher(key -> 0, 0);
         observe(prefetcher, 100, DISK_NANOS);
