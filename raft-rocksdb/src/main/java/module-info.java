@@ -4,6 +4,7 @@
 module dev.lockstep.raft.rocksdb {
     requires transitive dev.lockstep.raft.core;
     requires transitive rocksdbjni;
+    requires java.management;
     requires org.slf4j;
     requires static org.jspecify;
 

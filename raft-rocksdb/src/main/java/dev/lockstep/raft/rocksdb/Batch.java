@@ -22,7 +22,7 @@ final class Batch implements RowSource {
     private final RowSource stored;
     private final DeletedRows deletedRows;
     private final DeletionSampler deletions;
-    private final Prefetcher prefetcher;
+    final Prefetcher prefetcher;
 
     /** An empty value is a deletion. */
     private final NavigableMap<byte[], Optional<byte[]>> changes =

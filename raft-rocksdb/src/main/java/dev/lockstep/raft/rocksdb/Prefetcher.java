@@ -1,5 +1,7 @@
 package dev.lockstep.raft.rocksdb;
 
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.SynchronousQueue;
@@ -14,14 +16,15 @@ import org.jspecify.annotations.Nullable;
  * Loads the rows of the next commands into RocksDB's cache on other threads, while reads are slow.
  * The apply thread waits for none of them, and reads each row itself. Confined to that thread.
  *
- * <p>Slow reads are counted, not averaged, because a single pause of a thread would outweigh
+ * <p>A read is slow if it waits. One that needs much CPU, as for a cold index, would only be done
+ * twice. Slow reads are counted, not averaged, because a single pause of a thread would outweigh
  * hundreds of fast reads. Those of the other threads count too, because they make the apply
  * thread's own fast.
  */
 final class Prefetcher {
     private static final int THREADS = 8;
 
-    /** A read from either cache takes under 20 µs, and one from a disk at least this long. */
+    /** A read from either cache does not wait, and one from a disk waits at least this long. */
     private static final long SLOW_NANOS = 100_000;
 
     /** One slow read in this many costs about as much as reading all of them twice. */
@@ -39,6 +42,16 @@ final class Prefetcher {
                     new SynchronousQueue<>(),
                     task -> Store.newThread(task, "read"),
                     new ThreadPoolExecutor.DiscardPolicy());
+
+    /** A clock that runs while the calling thread is off the CPU. Loaded at its first use. */
+    private static final class Waits {
+        private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
+        private static final boolean HAS_CPU_TIME = THREADS.isCurrentThreadCpuTimeSupported();
+
+        static long nanos() {
+            return System.nanoTime() - (HAS_CPU_TIME ? THREADS.getCurrentThreadCpuTime() : 0);
+        }
+    }
 
     private final ToIntFunction<byte[]> load;
     private final long maxBytes;
@@ -63,9 +76,9 @@ final class Prefetcher {
         if (!isUsed) {
             return rows.get(key);
         }
-        long startNanos = System.nanoTime();
+        long startNanos = Waits.nanos();
         byte[] value = rows.get(key);
-        record(System.nanoTime() - startNanos);
+        record(Waits.nanos() - startNanos);
         return value;
     }
 
@@ -76,8 +89,8 @@ final class Prefetcher {
         }
     }
 
-    void record(long readNanos) {
-        if (readNanos >= SLOW_NANOS) {
+    void record(long waitedNanos) {
+        if (waitedNanos >= SLOW_NANOS) {
             slowReads.incrementAndGet();
         }
         reads.incrementAndGet();
@@ -103,9 +116,9 @@ final class Prefetcher {
 
     private void loadSome(List<byte[]> keys, AtomicInteger next, AtomicLong bytes) {
         for (int i = next.getAndIncrement(); i < keys.size(); i = next.getAndIncrement()) {
-            long startNanos = System.nanoTime();
+            long startNanos = Waits.nanos();
             int size = load.applyAsInt(keys.get(i));
-            record(System.nanoTime() - startNanos);
+            record(Waits.nanos() - startNanos);
             if (size < 0 || bytes.addAndGet(size) > maxBytes) {
                 return;
             }

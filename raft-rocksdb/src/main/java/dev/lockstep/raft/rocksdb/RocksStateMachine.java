@@ -52,7 +52,7 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
 
     private final Codecs<C, Q, R> codecs;
     private final Path checkpoints;
-    private final Store store;
+    final Store store;
     private final boolean hashesRows;
     private final boolean namesRows = overridesExpectRows(getClass());
     private final HeldEvents heldEvents = new HeldEvents();

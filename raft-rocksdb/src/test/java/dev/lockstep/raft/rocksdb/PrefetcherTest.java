@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -27,9 +28,6 @@ class PrefetcherTest {
     private static final long FAST_NANOS = 5_000;
     private static final long DISK_NANOS = 400_000;
     private static final Table<Long, Long> COUNTS = Table.of("counts", Table.LONG, Table.LONG);
-
-    /** A row of it takes as long to read as one on a slow disk. */
-    private static final Table<Long, Payload> LARGE = Table.of("large", Table.LONG, Table.BYTES);
 
     private final Set<Long> hinted = ConcurrentHashMap.newKeySet();
 
@@ -66,6 +64,37 @@ class PrefetcherTest {
         IntStream.range(0, 10_000).forEach(each -> prefetcher.recordHit());
 
         assertThat(prefetcher.isWorthwhile()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true", "false, false"})
+    void readsThatWaitStartItAndThoseThatComputeDoNot(boolean waits, boolean starts) {
+        Prefetcher prefetcher = new Prefetcher(key -> 0, 0);
+        RowSource rows =
+                new RowSource() {
+                    @Override
+                    public byte[] get(byte[] key) {
+                        // Longer than a slow read, but so short that few are preempted.
+                        long endNanos = System.nanoTime() + 110_000;
+                        while (System.nanoTime() - endNanos < 0) {
+                            LockSupport.parkNanos(waits ? DISK_NANOS : 0);
+                        }
+                        return key;
+                    }
+
+                    @Override
+                    public List<Row<byte[], byte[]>> page(
+                            KeyRange range, boolean descending, int limit) {
+                        return List.of();
+                    }
+                };
+
+        await().until(
+                        () -> {
+                            boolean unused = prefetcher.isWorthwhile();
+                            keys(100).forEach(key -> prefetcher.read(rows, key));
+                            return prefetcher.isWorthwhile() == starts;
+                        });
     }
 
     @Test
@@ -115,7 +144,7 @@ class PrefetcherTest {
         assertThat(database.load(COUNTS.encodeKey(1L))).isNegative();
     }
 
-    /** Counts each number. The command 0 stores a large row, which every command reads. */
+    /** Counts each number. */
     private static class Counts extends RocksStateMachine<Long, Long, Long> {
         Counts(Path directory) {
             super(new Codecs<>(Table.LONG, Table.LONG, Table.LONG), directory);
@@ -123,15 +152,11 @@ class PrefetcherTest {
 
         @Override
         protected List<Table<?, ?>> declaredTables() {
-            return List.of(COUNTS, LARGE);
+            return List.of(COUNTS);
         }
 
         @Override
         protected Long apply(Long number, Transaction tx) {
-            if (number == 0) {
-                tx.put(LARGE, 0L, Payload.wrap(new byte[2 << 20]));
-            }
-            assertThat(tx.get(LARGE, 0L)).isNotNull();
             long count = tx.getOrDefault(COUNTS, number % 10, 0L) + 1;
             tx.put(COUNTS, number % 10, count);
             return count;
@@ -149,6 +174,12 @@ class PrefetcherTest {
         Hinting(Path directory, Hint hint) {
             super(directory);
             this.hint = hint;
+        }
+
+        @Override
+        public void expectCommands(Iterable<Payload> commands) {
+            observe(store.batch().prefetcher, 1_000, DISK_NANOS);
+            super.expectCommands(commands);
         }
 
         @Override
@@ -202,16 +233,11 @@ class PrefetcherTest {
     @Test
     void storeWithoutAHintDecodesNoCommandAgain(@TempDir Path root) throws IOException {
         try (var machine = ScriptedMachine.opened(root)) {
-            machine.run(tx -> tx.put(LARGE, 0L, Payload.wrap(new byte[2 << 20])));
-            machine.commit(List.of());
-            for (int i = 0; i < 100; i++) {
-                machine.expectCommands(
-                        () -> {
-                            throw new AssertionError("the commands were read");
-                        });
-                machine.run(tx -> assertThat(tx.get(LARGE, 0L)).isNotNull());
-                machine.run(tx -> assertThat(tx.get(LARGE, 1L)).isNull());
-            }
+            observe(machine.store.batch().prefetcher, 1_000, DISK_NANOS);
+            machine.expectCommands(
+                    () -> {
+                        throw new AssertionError("the commands were read");
+                    });
         }
     }
 }
