@@ -7,9 +7,11 @@ import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.RaftListener;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -19,6 +21,9 @@ import org.slf4j.Logger;
  * the probes, and the other loops take over while it is blocked. Health checks only read the
  * result.
  *
+ * <p>A loop that loads one class after another is making progress, as in a cold JVM that is short
+ * of CPU. One that stays in the same load is blocked.
+ *
  * <p>Each watched loop is probed twice per stall timeout, and a long pause of the whole process is
  * not blamed on any. Snapshot, query and receive loops are expected to be slow and are not watched;
  * neither are simulated loops.
@@ -27,6 +32,13 @@ public final class LoopWatch {
     private static final Logger LOG = Loggers.of(LoopWatch.class);
 
     private static final int FRAMES = 40;
+
+    /** The stall timeouts that a loop gets for its first task, before its thread is known. */
+    private static final int TIMEOUTS_TO_START = 10;
+
+    /** The JDK's methods that the JVM calls to load a class or to link a call site. */
+    private static final List<String> LOADING =
+            List.of("java.lang.ClassLoader", "java.lang.invoke.MethodHandleNatives");
 
     private final Clock clock;
     private final long timeoutNanos;
@@ -58,6 +70,9 @@ public final class LoopWatch {
         volatile @Nullable Thread thread;
         volatile long sentNanos;
 
+        /** Guarded by {@link #reporting}. */
+        StackTraceElement[] sampled = {};
+
         Probe(String name, EventLoop loop, boolean isVital) {
             this.name = name;
             this.loop = loop;
@@ -81,6 +96,19 @@ public final class LoopWatch {
                         "Loop {} resumed after {} ms",
                         name,
                         (clock.nanoTime() - sentNanos) / 1_000_000);
+            }
+        }
+
+        /** Restarts the wait if the loop is loading another class than at the last check. */
+        void excuseLoading(long now) {
+            Thread running = thread;
+            if (running != null && !reported && stalledNanos(now) > 0) {
+                StackTraceElement[] before = sampled;
+                sampled = running.getStackTrace();
+                if (Stream.of(sampled).anyMatch(LoopWatch::isLoading)
+                        && !Arrays.equals(before, sampled)) {
+                    sentNanos = now;
+                }
             }
         }
 
@@ -108,7 +136,8 @@ public final class LoopWatch {
     public void start(EventLoop loop) {
         completionLoop = loop;
         checkedNanos = clock.nanoTime();
-        probes.forEach(probe -> probe.send(checkedNanos)); // identifies their threads
+        long graceNanos = (TIMEOUTS_TO_START - 1) * timeoutNanos;
+        probes.forEach(probe -> probe.send(checkedNanos + graceNanos)); // identifies their threads
         probes.forEach(probe -> scheduleCheck(probe.loop));
     }
 
@@ -137,6 +166,7 @@ public final class LoopWatch {
         if (reporting.tryLock()) { // a listener may be blocking the thread that holds it
             try {
                 for (Probe probe : probes) {
+                    probe.excuseLoading(now);
                     long nanos = probe.stalledNanos(now);
                     if (nanos >= timeoutNanos) {
                         report(probe, nanos, now);
@@ -190,6 +220,10 @@ public final class LoopWatch {
                 stack);
         probe.reported = true;
         listener.loopStalled(probe.name, Duration.ofNanos(nanos), stack);
+    }
+
+    private static boolean isLoading(StackTraceElement frame) {
+        return LOADING.contains(frame.getClassName()) || frame.getMethodName().equals("<clinit>");
     }
 
     private static String stackOf(@Nullable Thread thread) {

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.lockstep.raft.runtime.LoggedLines;
 import dev.lockstep.raft.runtime.ManualLoop;
@@ -67,6 +68,37 @@ class LoopWatchTest {
         }
         assertThat(reported).isEmpty();
         assertThat(watch.stalled()).isEmpty();
+    }
+
+    /** Passes time within a class loader, at a depth of the stack that stands for its caller. */
+    private void turnWhileLoading(int depth) {
+        if (depth > 0) {
+            turnWhileLoading(depth - 1);
+            return;
+        }
+        ClassLoader slow =
+                new ClassLoader(null) {
+                    @Override
+                    protected Class<?> findClass(String name) {
+                        turn(apply);
+                        return Object.class;
+                    }
+                };
+        assertThatCode(() -> slow.loadClass("Slow")).doesNotThrowAnyException();
+    }
+
+    @Test
+    void loopThatLoadsOneClassAfterAnotherIsNotBlocked() {
+        for (int i = 0; i < 10; i++) {
+            turnWhileLoading(i);
+        }
+        assertThat(reported).isEmpty();
+        assertThat(watch.stalled()).isEmpty();
+
+        for (int i = 0; i < 3; i++) {
+            turnWhileLoading(0);
+        }
+        assertThat(reported).containsExactly("core 1000");
     }
 
     @Test
