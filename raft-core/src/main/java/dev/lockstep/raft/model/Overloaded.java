@@ -17,8 +17,17 @@ public final class Overloaded extends NotDone {
 
     /** Creates an exception with a detail message and a suggested retry delay. */
     public Overloaded(String message, Duration retryAfter) {
-        super(Reason.OVERLOADED, message, false);
+        this(message, retryAfter, false);
+    }
+
+    private Overloaded(String message, Duration retryAfter, boolean traced) {
+        super(Reason.OVERLOADED, message, traced);
         this.retryAfter = retryAfter;
+    }
+
+    @Override
+    RaftException copy() {
+        return new Overloaded(getMessage(), retryAfter, true);
     }
 
     /**

@@ -1,12 +1,13 @@
 package dev.lockstep.raft.model;
 
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The failure of an asynchronous call: {@link NotDone} if the call had no effect, or {@link
  * OutcomeUnknown} if it may have.
  */
-public abstract sealed class RaftException extends RuntimeException
+public abstract sealed class RaftException extends RuntimeException implements Cloneable
         permits NotDone, OutcomeUnknown {
     private static final long serialVersionUID = 1;
 
@@ -45,6 +46,29 @@ public abstract sealed class RaftException extends RuntimeException
      */
     public final boolean mayHaveTakenEffect() {
         return this instanceof OutcomeUnknown;
+    }
+
+    /**
+     * Returns a copy for a blocking method to throw. It has the same class and properties, and the
+     * stack trace of the calling thread. This exception stays as it is, because several calls may
+     * share it.
+     *
+     * @since 0.9
+     */
+    public final RaftException withCurrentStack() {
+        RaftException copy = copy();
+        StackTraceElement[] frames = new Throwable().getStackTrace();
+        copy.setStackTrace(Arrays.copyOfRange(frames, Math.min(1, frames.length), frames.length));
+        return copy;
+    }
+
+    /** The copy's cause is that of this exception, or else this exception itself. */
+    RaftException copy() {
+        try {
+            return (RaftException) super.clone();
+        } catch (CloneNotSupportedException e) {
+            throw new AssertionError(e);
+        }
     }
 
     /** Returns what happened, where, and what it means for the command. */

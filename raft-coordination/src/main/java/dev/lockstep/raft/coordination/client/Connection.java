@@ -12,6 +12,7 @@ import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.node.DirectCompletion;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.runtime.request.CallerStacks;
 import dev.lockstep.raft.spi.CallTracer;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
@@ -476,7 +477,7 @@ public final class Connection {
             return future.get();
         } catch (ExecutionException e) {
             throw e.getCause() instanceof RuntimeException cause
-                    ? cause
+                    ? CallerStacks.atCaller(cause)
                     : new CompletionException(e);
         } finally {
             CallbackThread.setInBlockingCall(false);

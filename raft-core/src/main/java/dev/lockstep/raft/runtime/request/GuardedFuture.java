@@ -113,6 +113,8 @@ public final class GuardedFuture<T> extends CompletableFuture<T>
                 }
             }
             return super.join();
+        } catch (CompletionException e) {
+            throw CallerStacks.atCaller(e); // a dependent stage has stored the loop's wrapper
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();

@@ -6,6 +6,7 @@ import java.io.InterruptedIOException;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
 
 /**
  * Opens a log on a thread of its own. An interrupt of the application's thread would close the file
@@ -49,6 +50,9 @@ public final class OpeningThread {
         try {
             return result.join();
         } catch (CompletionException e) {
+            if (e.getCause() != null) {
+                appendCaller(e.getCause());
+            }
             if (e.getCause() instanceof IOException failure) {
                 throw failure;
             }
@@ -60,6 +64,13 @@ public final class OpeningThread {
             }
             throw e;
         }
+    }
+
+    private static void appendCaller(Throwable failure) {
+        failure.setStackTrace(
+                Stream.of(failure, new Throwable())
+                        .flatMap(each -> Stream.of(each.getStackTrace()))
+                        .toArray(StackTraceElement[]::new));
     }
 
     private static InterruptedIOException interrupted() {

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.coordination.client.callback;
 
+import dev.lockstep.raft.runtime.request.CallerStacks;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -91,7 +92,11 @@ public final class CallbackFuture<T> extends CompletableFuture<T> {
     @Override
     public T join() {
         beforeWait(mayEndOtherwise);
-        return super.join();
+        try {
+            return super.join();
+        } catch (CompletionException e) {
+            throw CallerStacks.atCaller(e);
+        }
     }
 
     @Override
