@@ -12,6 +12,7 @@ import dev.lockstep.raft.storage.io.FileNames;
 import dev.lockstep.raft.storage.io.FileSystemDisk;
 import dev.lockstep.raft.storage.io.IoExecutors;
 import dev.lockstep.raft.storage.io.MemoryShortage;
+import dev.lockstep.raft.storage.io.Ownership;
 import dev.lockstep.raft.storage.io.StagingBuffers;
 import dev.lockstep.raft.storage.io.UnfinishedOperations;
 import dev.lockstep.raft.storage.snapshot.RateLimiter;
@@ -21,6 +22,7 @@ import dev.lockstep.raft.storage.wal.LogOpener;
 import dev.lockstep.raft.storage.wal.LogSizeLimit;
 import dev.lockstep.raft.storage.wal.OpeningThread;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.concurrent.Executor;
@@ -282,7 +284,11 @@ public final class FileStorage implements Storage {
      */
     @Override
     public LogStore open(ClusterId cluster, NodeId node) throws IOException {
-        return open(cluster, node, Purpose.HOST);
+        try {
+            return open(cluster, node, Purpose.HOST);
+        } catch (AccessDeniedException e) {
+            throw Ownership.explain(e);
+        }
     }
 
     LogStore open(ClusterId cluster, NodeId node, Purpose purpose) throws IOException {

@@ -225,7 +225,8 @@ class OpeningTest {
         FileStorage storage = FileStorage.on(disk, new Random(1));
         assertRefused(
                 Fault.Code.WRONG_DIRECTORY,
-                "belongs to node 'n1' of cluster 'demo', and was opened as node 'n2' of cluster 'demo'",
+                "belongs to node 'n1' of cluster 'demo', and was opened as node 'n2' of cluster 'demo'."
+                        + " Nothing was changed. If this is the same host, keep the directory",
                 () -> storage.open(CLUSTER, NodeId.of("n2")));
         assertRefused(
                 Fault.Code.WRONG_DIRECTORY,

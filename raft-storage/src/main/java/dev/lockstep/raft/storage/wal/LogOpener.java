@@ -262,7 +262,11 @@ public final class LogOpener {
                                     + node
                                     + "' of cluster '"
                                     + cluster
-                                    + "'. Nothing was changed. Give this host its own directory."));
+                                    + "'. Nothing was changed. If this is the same host, keep the"
+                                    + " directory and set the node's and the cluster's name back,"
+                                    + " also in the peers. They must never change, so do not take"
+                                    + " them from a container's host name. Only a different host"
+                                    + " needs its own directory."));
         }
     }
 

@@ -187,8 +187,8 @@ public final class TransportRuntime {
                             + where
                             + ": "
                             + LogText.reason(bound.cause())
-                            + ". Check that the port is free and that the address belongs to "
-                            + "this machine.",
+                            + ". "
+                            + ListenAddress.remedy(where, host.options.bindAddress() != null),
                     bound.cause());
         }
         listening = bound.channel();
