@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -204,7 +205,7 @@ public final class AdminServer implements HostExtension, AutoCloseable {
                         + "://"
                         + (advertise == null
                                 ? new EndpointAddress(name, port).toString()
-                                : advertise.getRawAuthority());
+                                : advertise.getRawAuthority().replace(hostOf(advertise), name));
         host.advertise(ReservedAttributes.ADMIN, url);
         LOG.info(
                 "{}: admin endpoint at {}{}",
@@ -245,13 +246,28 @@ public final class AdminServer implements HostExtension, AutoCloseable {
     }
 
     private String advertisedName(InetAddress bind) throws IOException {
+        String name;
         if (advertise != null) {
-            return Objects.requireNonNull(EndpointUrl.of(advertise)).host();
+            name = hostOf(advertise);
+        } else if (!bind.isAnyLocalAddress()) {
+            name = listen.host();
+        } else {
+            name = machineName != null ? machineName : InetAddress.getLocalHost().getHostName();
         }
-        if (!bind.isAnyLocalAddress()) {
-            return listen.host();
+        return EndpointUrl.isWildcard(name) ? inPlaceOfWildcard() : name;
+    }
+
+    private static String hostOf(URI endpoint) {
+        return Objects.requireNonNull(EndpointUrl.of(endpoint)).host();
+    }
+
+    /** Any name will do for peers, which also try the address of their Raft connection. */
+    private static String inPlaceOfWildcard() {
+        try {
+            return InetAddress.getLocalHost().getHostName();
+        } catch (UnknownHostException e) {
+            return "localhost";
         }
-        return machineName != null ? machineName : InetAddress.getLocalHost().getHostName();
     }
 
     /** Refuses API requests. Health checks continue, so a closing host is live but not ready. */

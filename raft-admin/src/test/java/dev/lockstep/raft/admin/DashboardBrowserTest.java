@@ -107,6 +107,15 @@ class DashboardBrowserTest {
         sees("#verdict", "3 of 3 nodes responding");
         editCluster("findings = [];");
         sees("#verdict", "Healthy: tolerates 1 node failure");
+        editCluster(
+                "findings = [{ check: 'backup', severity: 'WARNING', nodes: [], message: 'none' }];");
+        sees("#verdict", "Healthy, with 1 warning: tolerates 1 node failure");
+        editCluster(
+                "findings = []; delete cluster.nodes[0].info; cluster.nodes[0].state = 'CONNECTED';");
+        sees("#verdict", "Available, but n1 could not be checked");
+        editCluster("findings = []; cluster.nodes[0].info.ready = false;");
+        sees("#verdict", "Degraded: ");
+        editCluster("findings = [];");
         sees("#nodes", leader + "\tReady\tLeader");
         sees("#detail", "Caught up");
         sees("#throughput", "entries/s");

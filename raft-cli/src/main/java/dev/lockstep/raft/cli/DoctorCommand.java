@@ -64,7 +64,7 @@ final class DoctorCommand implements Callable<Integer> {
                                 .filter(each -> !skipped.contains(each.check()))
                                 .toList());
         output.json(new Diagnosis(all.cluster(), all.node(), report.findings()));
-        report.print(output);
+        report.print(output, Integer.MAX_VALUE);
         if (verbose) {
             report.printPassed(output);
         }

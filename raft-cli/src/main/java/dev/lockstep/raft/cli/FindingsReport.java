@@ -61,8 +61,12 @@ record FindingsReport(List<Finding> findings) {
         return alarms;
     }
 
-    /** Prints the alarms with their remedies, and the checks that could not run. */
-    void print(Output output) {
+    /**
+     * Prints the alarms with their remedies, and the checks that could not run.
+     *
+     * @param maxNames the most checks to name in one line; more are only counted
+     */
+    void print(Output output, int maxNames) {
         for (Finding alarm : alarms()) {
             output.text(line(alarm.severity(), alarm.check(), alarm));
             output.text("  Remedy: " + alarm.remedy());
@@ -76,8 +80,13 @@ record FindingsReport(List<Finding> findings) {
                     .add(each.check());
         }
         checks.forEach(
-                (reason, names) ->
-                        output.text(line("not checked", String.join(", ", names), reason)));
+                (reason, names) -> {
+                    String listed =
+                            names.size() <= maxNames
+                                    ? String.join(", ", names)
+                                    : Output.count(names.size(), "check");
+                    output.text(line("not checked", listed, reason));
+                });
     }
 
     void printPassed(Output output) {

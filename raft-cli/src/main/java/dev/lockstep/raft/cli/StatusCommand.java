@@ -3,7 +3,6 @@ package dev.lockstep.raft.cli;
 import dev.lockstep.raft.admin.api.ClusterInfo;
 import dev.lockstep.raft.admin.api.ClusterNode;
 import dev.lockstep.raft.admin.api.FaultInfo;
-import dev.lockstep.raft.admin.api.Finding;
 import dev.lockstep.raft.admin.api.GroupInfo;
 import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.MemoryInfo;
@@ -37,6 +36,8 @@ import picocli.CommandLine.Option;
             "Exits with 1 unless every group has a quorum and every member is ready."
         })
 final class StatusCommand implements Callable<Integer> {
+    private static final int MAX_CHECK_NAMES = 3;
+
     @Option(
             names = "--safe-to-stop",
             paramLabel = "NODE",
@@ -88,8 +89,10 @@ final class StatusCommand implements Callable<Integer> {
             output.text("Findings: not checked. Run 'lockstep doctor'.");
         }
         if (!problems.isEmpty()) {
+            boolean isOnlyUnasked = problems.size() == StatusHeadline.unasked(status).size();
+            String unwell = isOnlyUnasked ? "not confirmed as healthy: " : "not healthy: ";
             output.warn(
-                    (stopping == null ? "not healthy: " : stopping + " is not safe to stop: ")
+                    (stopping == null ? unwell : stopping + " is not safe to stop: ")
                             + String.join("; ", problems));
             return Exit.CHECK_FAILED.code;
         }
@@ -210,26 +213,7 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     private void print(ClusterInfo status, @Nullable FindingsReport report) {
-        boolean critical = report != null && !report.having(Finding.CRITICAL).isEmpty();
-        String health =
-                status.unavailableGroups() > 0
-                        ? "unavailable"
-                        : healthProblems(status).isEmpty() && !critical ? "healthy" : "degraded";
-        output.text(
-                "Cluster "
-                        + status.cluster()
-                        + " is "
-                        + health
-                        + " ("
-                        + Output.count(status.groups(), "group")
-                        + ", as seen from "
-                        + status.node()
-                        + ").");
-        output.text(
-                "It survives "
-                        + Output.count(status.failuresTolerated(), "more failure")
-                        + ": "
-                        + status.reason());
+        StatusHeadline.lines(status, report, healthProblems(status).size()).forEach(output::text);
         ZoneSummary.lines(status.zones()).forEach(output::text);
         output.text("");
         boolean single = status.groups() == 1;
@@ -265,7 +249,7 @@ final class StatusCommand implements Callable<Integer> {
         }
         if (report != null) {
             output.text("");
-            report.print(output);
+            report.print(output, MAX_CHECK_NAMES);
             output.text("Findings: " + report.summary() + ".");
         }
     }

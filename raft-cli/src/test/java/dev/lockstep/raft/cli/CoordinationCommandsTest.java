@@ -24,6 +24,7 @@ import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.runtime.LoggedLines;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
@@ -294,6 +295,24 @@ class CoordinationCommandsTest {
         run("resources").prints("coordination/locks/data");
         run("atomic-longs delete kept --yes").prints("deleted 1 atomic long");
         assertThat(coordination.quotas().get("data").usedBytes()).isZero();
+    }
+
+    @Test
+    void keysAreSetAndTheirValuesAreNotAudited() throws IOException {
+        start("n1");
+        DistributedMap map = coordination.map("m");
+        try (LoggedLines audit = new LoggedLines("dev.lockstep.raft.admin.audit")) {
+            run("map put m password hunter2 --revision 0").prints("set 'password' at revision");
+            assertThat(audit.messages())
+                    .anyMatch(line -> line.contains("password"))
+                    .noneMatch(line -> line.contains("hunter2"));
+        }
+        run("map put m password other --revision 0").fails(3, "another revision");
+        assertThat(map.get("password").orElseThrow().text()).isEqualTo("hunter2");
+
+        run("map put m binary AAE= --base64").prints("set 'binary'");
+        run("map get m binary").prints("base64:AAE=");
+        run("map put m binary not*base64 --base64").fails(3, "base64");
     }
 
     @Test

@@ -20,12 +20,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Asks all nodes for their reports, in parallel. Thread-safe. */
 public final class ClusterSurvey {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
     private static final Duration DISCONNECTED_TIMEOUT = Duration.ofMillis(300);
+
+    private static final Pattern LOOPBACK =
+            Pattern.compile("(?i)https?://(127\\.[\\d.]+|localhost|\\[(::|(0:){7})1])(:\\d+)?/?");
 
     private final RaftHost host;
     private final PeerClient client;
@@ -123,6 +127,20 @@ public final class ClusterSurvey {
                 : null;
     }
 
+    private String describe(String peer, Throwable failure) {
+        String endpoint = endpoint(peer);
+        InetAddress linked = linkedAddress(peer);
+        return endpoint != null
+                        && LOOPBACK.matcher(endpoint).matches()
+                        && linked != null
+                        && !linked.isLoopbackAddress()
+                ? "its admin endpoint "
+                        + endpoint
+                        + " is on loopback, which only its own machine reaches. To have it checked,"
+                        + " give admin.listen an address that its peers reach"
+                : PeerClient.describe(failure);
+    }
+
     private CompletableFuture<Survey> survey(NodeReport own) {
         NodeInfo self = own.info();
         Set<String> peers = new TreeSet<>(self.connectedPeers());
@@ -145,8 +163,7 @@ public final class ClusterSurvey {
                                     (report, failure) ->
                                             failure == null
                                                     ? reports.put(peer, report)
-                                                    : errors.put(
-                                                            peer, PeerClient.describe(failure))));
+                                                    : errors.put(peer, describe(peer, failure))));
         }
         return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
                 .thenApplyAsync(

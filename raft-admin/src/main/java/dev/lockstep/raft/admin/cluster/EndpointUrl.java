@@ -1,5 +1,7 @@
 package dev.lockstep.raft.admin.cluster;
 
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
 import java.net.URI;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -13,6 +15,12 @@ import org.jspecify.annotations.Nullable;
  */
 public record EndpointUrl(String host, int port) {
     private static final Pattern AUTHORITY = Pattern.compile("([\\w.-]+)(?::(\\d{1,5}))?");
+
+    /** Returns whether a host is an address such as 0.0.0.0, which names no machine. */
+    public static boolean isWildcard(String host) {
+        InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
+        return address != null && address.isAnyLocalAddress();
+    }
 
     /** Returns null unless the authority is just a host with an optional, valid port. */
     public static @Nullable EndpointUrl of(URI uri) {

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -68,7 +69,7 @@ record GroupSafety(
         ReplicaState led = leader == null ? null : replicas.get(leader);
         Members members = led == null ? null : led.members();
         if (leader == null || led == null || members == null) {
-            return leaderless(replicas);
+            return withoutLeadersReport(replicas, links);
         }
         Set<String> voters = led.voters();
         Set<String> healthy = new TreeSet<>();
@@ -95,6 +96,19 @@ record GroupSafety(
         int spare = spare(members, healthy);
         String reason = describe(members, voters, healthy);
         Set<String> needed = new TreeSet<>();
+        if (spare < 0) {
+            // The leader knows that they keep up. That shows a quorum, but not what it survives.
+            Set<String> unasked = new TreeSet<>(led.caughtUp());
+            unasked.retainAll(voters);
+            unasked.retainAll(links.getOrDefault(leader, List.of()));
+            unasked.removeAll(links.keySet());
+            Set<String> presumed = new TreeSet<>(healthy);
+            presumed.addAll(unasked);
+            if (spare(members, presumed) >= 0) {
+                String why = "has a quorum, but " + String.join(", ", unasked) + " cannot be asked";
+                return unconfirmed(replicas, 0, why, healthy);
+            }
+        }
         if (spare < 0 || !members.committed() || led.runsOnWitness()) {
             needed.addAll(voters);
             needed.addAll(replicas.keySet());
@@ -190,7 +204,35 @@ record GroupSafety(
                                                 || leader.voters().contains(other.getKey())));
     }
 
-    private static GroupSafety leaderless(Map<String, ReplicaState> replicas) {
+    /**
+     * A healthy replica follows a leader only while it hears from it, and no later one is known.
+     */
+    private static GroupSafety withoutLeadersReport(
+            Map<String, ReplicaState> replicas, Map<String, List<String>> links) {
+        Map<String, String> followed = new TreeMap<>();
+        replicas.forEach(
+                (node, state) -> {
+                    String leader = state.leader();
+                    if (leader != null
+                            && state.healthy()
+                            && !links.containsKey(leader)
+                            && links.getOrDefault(node, List.of()).contains(leader)
+                            && !isDeposed(state, replicas)) {
+                        followed.put(node, leader);
+                    }
+                });
+        if (followed.isEmpty()) {
+            String why = "has no leader, or its leader cannot be asked";
+            return unconfirmed(replicas, UNAVAILABLE, why, Set.of());
+        }
+        String leader = followed.values().iterator().next();
+        String why = "has the leader " + leader + ", which cannot be asked";
+        return unconfirmed(replicas, 0, why, followed.keySet());
+    }
+
+    /** Returns a verdict under which no node is safe to stop. */
+    private static GroupSafety unconfirmed(
+            Map<String, ReplicaState> replicas, int tolerated, String reason, Set<String> counted) {
         Set<String> voters = new TreeSet<>();
         Set<String> learners = new TreeSet<>();
         for (ReplicaState state : replicas.values()) {
@@ -202,13 +244,7 @@ record GroupSafety(
         Set<String> needed = new TreeSet<>(voters);
         needed.addAll(replicas.keySet());
         return new GroupSafety(
-                UNAVAILABLE,
-                needed,
-                "has no leader, or its leader cannot be asked",
-                voters,
-                List.copyOf(learners),
-                Set.of(),
-                null);
+                tolerated, needed, reason, voters, List.copyOf(learners), counted, null);
     }
 
     private static boolean linked(Map<String, List<String>> links, String one, String other) {

@@ -151,7 +151,8 @@ public final class PeerClient implements AutoCloseable {
     }
 
     private static InetAddress otherAddress(String host, InetAddress linked) throws IOException {
-        if (NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host)) {
+        boolean isAddress = NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host);
+        if (isAddress && !EndpointUrl.isWildcard(host)) { // hosts before 0.9 may advertise one
             throw new IOException("an advertised IP address cannot be stale");
         }
         return linked;

@@ -1,8 +1,12 @@
 package dev.lockstep.raft.admin.http;
 
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.lockstep.raft.admin.api.PutKeyRequest;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,6 +22,20 @@ final class AuditLog {
 
     AuditLog(String node) {
         this.node = node;
+    }
+
+    /** Returns the part of a body that may be logged, which the value of a key is not. */
+    static String loggable(String path, String body) {
+        if (!path.equals(PutKeyRequest.PATH)) {
+            return body;
+        }
+        try {
+            JsonObject fields = JsonParser.parseString(body).getAsJsonObject();
+            fields.keySet().retainAll(List.of("group", "map", "key", "revision"));
+            return fields.toString();
+        } catch (RuntimeException malformed) {
+            return "(malformed)";
+        }
     }
 
     void record(String request, String outcome) {

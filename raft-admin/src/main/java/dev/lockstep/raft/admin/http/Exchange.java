@@ -1,5 +1,6 @@
 package dev.lockstep.raft.admin.http;
 
+import dev.lockstep.raft.admin.api.PutKeyRequest;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
 import io.netty.buffer.ByteBufUtil;
@@ -192,11 +193,17 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
         if (route.kind().needsCredentials()) {
             String what = http.method() + " " + path + " from " + channel.remoteAddress();
             if (who != null) {
-                audited = what + " by " + who + " " + request.body();
+                audited = what + " by " + who + " " + AuditLog.loggable(path, request.body());
                 trust.watch(channel.pipeline().get(SslHandler.class));
                 returnsData = route.kind() == Route.Kind.DATA;
             } else if (refusal != null) {
-                shared.audit().refusedAnonymous(path, what + " " + request.body(), refusal.status);
+                shared.audit()
+                        .refusedAnonymous(
+                                path,
+                                path.equals(PutKeyRequest.PATH)
+                                        ? what
+                                        : what + " " + request.body(),
+                                refusal.status);
             }
         }
         if (refusal == null) {

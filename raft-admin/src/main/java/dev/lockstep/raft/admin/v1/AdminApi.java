@@ -19,6 +19,7 @@ import dev.lockstep.raft.admin.api.MembersRequest;
 import dev.lockstep.raft.admin.api.OptionsInfo;
 import dev.lockstep.raft.admin.api.OptionsRequest;
 import dev.lockstep.raft.admin.api.Promotions;
+import dev.lockstep.raft.admin.api.PutKeyRequest;
 import dev.lockstep.raft.admin.api.ResetRequest;
 import dev.lockstep.raft.admin.api.ResourcesInfo;
 import dev.lockstep.raft.admin.api.RevokeLockRequest;
@@ -105,6 +106,7 @@ public final class AdminApi implements AutoCloseable {
                     "/v1/atomic-longs/delete",
                     "/v1/map/get",
                     "/v1/map/list",
+                    PutKeyRequest.PATH,
                     "/v1/map/delete",
                     "/v1/map/watch");
 
@@ -265,6 +267,8 @@ public final class AdminApi implements AutoCloseable {
                             case "/v1/map/get" -> coordination.key(parse(json, KeyRequest.class));
                             case "/v1/map/list" ->
                                     coordination.keys(parse(json, KeyPageRequest.class));
+                            case PutKeyRequest.PATH ->
+                                    coordination.putKey(parse(json, PutKeyRequest.class));
                             case "/v1/map/delete" ->
                                     coordination.deleteKeys(parse(json, DeleteKeysRequest.class));
                             case "/v1/map/watch" ->

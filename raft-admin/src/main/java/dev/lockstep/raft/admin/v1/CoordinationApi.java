@@ -6,6 +6,7 @@ import dev.lockstep.raft.admin.api.DeleteKeysRequest;
 import dev.lockstep.raft.admin.api.DeleteRequest;
 import dev.lockstep.raft.admin.api.KeyPageRequest;
 import dev.lockstep.raft.admin.api.KeyRequest;
+import dev.lockstep.raft.admin.api.PutKeyRequest;
 import dev.lockstep.raft.admin.api.RevokeLockRequest;
 import dev.lockstep.raft.admin.api.RevokeRequest;
 import dev.lockstep.raft.admin.api.WatchRequest;
@@ -100,6 +101,11 @@ final class CoordinationApi implements AutoCloseable {
 
     CompletableFuture<?> keys(KeyPageRequest request) {
         return read(request.group(), request.map(), map -> map.list(request));
+    }
+
+    CompletableFuture<?> putKey(PutKeyRequest request) {
+        return group(request.group())
+                .thenApplyAsync(group -> KeyPut.serve(group, request), mapCalls);
     }
 
     CompletableFuture<?> deleteKeys(DeleteKeysRequest request) {

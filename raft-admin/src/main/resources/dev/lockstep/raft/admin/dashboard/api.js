@@ -4,7 +4,7 @@
  * @typedef {{cluster: string, node: string, groups: number, unavailableGroups: number, failuresTolerated: number,
  *   reason: string, nodes: ClusterNode[], elections: Election[]}} ClusterInfo
  * @typedef {{node: string, endpoint?: string, state: string, error?: string, safeToStop: boolean, reason: string,
- *   lagEntries: number, zone?: string, info?: NodeInfo}} ClusterNode
+ *   voterIn: number, learnerIn: number, lagEntries: number, zone?: string, info?: NodeInfo}} ClusterNode
  * @typedef {{live: boolean, ready: boolean, problems: string[], draining: boolean, disk: string, groups: number,
  *   leading: number, onlyGroup?: GroupInfo, connectedPeers: string[], activity: Activity, faults: FaultInfo[],
  *   snapshotTransfers: TransferInfo[], memory?: MemoryInfo, pendingGroups?: string[], findings?: object[]}} NodeInfo

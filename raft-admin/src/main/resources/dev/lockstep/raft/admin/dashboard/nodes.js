@@ -59,12 +59,17 @@ function verdict({ groups, unavailableGroups, failuresTolerated, nodes }, findin
   const tolerated = failuresTolerated === 0 ? 'no further failure' : plural(failuresTolerated, 'node failure');
   const margin = groups === 0 ? 'no groups are open' : `tolerates ${tolerated}`;
   if (has(findings, 'CRITICAL')) return ['bad', `Critical: ${margin}`];
+  const members = nodes.filter(node => node.info || node.voterIn + node.learnerIn > 0);
+  const degraded = members.some(({ state, error, info }) => info ? error || !info.ready : state === 'DOWN');
+  const unasked = members.filter(({ info }) => !info).map(({ node }) => node).join(', ');
+  if (unasked && !degraded) return ['plain', `Available, but ${unasked} could not be checked`];
   if (groups > 0 && failuresTolerated === 0) return ['warn', `Available, but ${margin}`];
-  if (has(findings, 'WARNING')) return ['warn', `Needs attention: ${margin}`];
   if (groups === 0) return ['plain', 'No groups are open'];
-  if (nodes.some(node => ['bad', 'warn'].includes(state(node, findings)[0]))) return ['warn', `Degraded: ${margin}`];
+  if (degraded) return ['warn', `Degraded: ${margin}`];
+  const warnings = findings.filter(({ severity }) => severity === 'WARNING').length;
+  const advice = warnings === 0 ? '' : `, with ${plural(warnings, 'warning')}`;
   const checked = nodes.every(node => node.info?.findings) && !findings.some(({ check }) => check === 'all');
-  return checked ? ['good', `Healthy: ${margin}`] : ['plain', `Available: ${margin}`];
+  return checked ? ['good', `Healthy${advice}: ${margin}`] : ['plain', `Available${advice}: ${margin}`];
 }
 
 /** @type {(node: ClusterNode, all: Finding[]) => Condition} */

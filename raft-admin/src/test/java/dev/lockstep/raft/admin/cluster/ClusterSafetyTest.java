@@ -24,6 +24,7 @@ class ClusterSafetyTest {
     private final Map<String, String> errors = new TreeMap<>();
     private final Map<String, Map<String, ReplicaState>> hosts = new TreeMap<>();
     private final Set<String> released = new TreeSet<>();
+    private final Set<String> unasked = new TreeSet<>();
     private final Set<String> cutLinks = new TreeSet<>();
     private Map<String, GroupSafety> earlier = Map.of();
     private final Map<String, String> zones = new TreeMap<>();
@@ -300,6 +301,24 @@ class ClusterSafetyTest {
     }
 
     @Test
+    void groupIsAvailableIfOnlyItsEndpointsCannotBeAsked() {
+        for (String asked : names("ab")) {
+            group("g", voters("abc"), "abc");
+            hosts.keySet().retainAll(Set.of(asked));
+            unasked.addAll(names("abc"));
+
+            ClusterInfo info = expect(0, "");
+
+            assertThat(info.unavailableGroups()).isZero();
+            assertThat(info.reason()).contains("cannot be asked");
+            assertThat(info.nodes()).allMatch(node -> node.info() == null || node.error() == null);
+
+            unasked.clear(); // the others have crashed, and the replica has yet to notice
+            assertThat(expect(0, "").unavailableGroups()).isOne();
+        }
+    }
+
+    @Test
     void oneGroupAmongTenThousandDecidesAndTheResponseStaysSmall() {
         Members members = voters("abc");
         group("g", members, "abc");
@@ -357,7 +376,9 @@ class ClusterSafetyTest {
         hosts.forEach(
                 (node, groups) -> {
                     List<String> peers =
-                            Stream.concat(hosts.keySet().stream(), released.stream())
+                            Stream.of(hosts.keySet(), released, unasked)
+                                    .flatMap(Set::stream)
+                                    .distinct()
                                     .filter(
                                             peer ->
                                                     !peer.equals(node)

@@ -53,6 +53,9 @@ final class CoordinationGroup {
 
     private static String defaultName(Cluster cluster) {
         List<String> names = cluster.coordinationGroups();
+        if (names.isEmpty()) {
+            requireDefaultGroup(cluster);
+        }
         if (names.isEmpty() || names.contains(DEFAULT_NAME)) {
             return DEFAULT_NAME;
         }
@@ -66,6 +69,21 @@ final class CoordinationGroup {
                             + "; use --group");
         }
         return GroupId.of(names.get(0)).name();
+    }
+
+    /** The node that was asked may have no replica of it. */
+    private static void requireDefaultGroup(Cluster cluster) {
+        try {
+            var unused = cluster.group(DEFAULT_NAME);
+        } catch (CommandException e) {
+            if (String.valueOf(e.getMessage()).contains("is not open on any node")) {
+                throw new CommandException(
+                        e.exit,
+                        "no coordination group was found, so there are no locks, leases or maps. A"
+                                + " service opens one with Coordination.open(host). If another node"
+                                + " has one that is not named 'coordination', use --group");
+            }
+        }
     }
 
     /**

@@ -7,6 +7,8 @@ import dev.lockstep.raft.admin.api.KeyRequest;
 import dev.lockstep.raft.admin.api.MapChanges;
 import dev.lockstep.raft.admin.api.MapEntry;
 import dev.lockstep.raft.admin.api.MapPage;
+import dev.lockstep.raft.admin.api.PutKeyRequest;
+import dev.lockstep.raft.admin.api.PutKeyResult;
 import dev.lockstep.raft.admin.api.WatchRequest;
 import dev.lockstep.raft.cli.console.CommandException;
 import dev.lockstep.raft.cli.console.Exit;
@@ -27,7 +29,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code map} commands. */
 @Command(
         name = "map",
-        description = "Gets, lists, watches and deletes the keys of maps.",
+        description = "Gets, sets, lists, watches and deletes the keys of maps.",
         synopsisSubcommandLabel = "COMMAND")
 public final class MapCommand {
     private static final String PREFIX = "The start of the keys. Default: all keys.";
@@ -55,6 +57,41 @@ public final class MapCommand {
                 group.query("/v1/map/get", new KeyRequest(group.name, map, key), MapEntry.class);
         output.text(value(entry));
         output.json(entry);
+    }
+
+    @Command(description = "Sets a key, which loses any lease or TTL that it had.")
+    void put(
+            @Parameters(index = "0", paramLabel = "MAP", description = "The map.") String map,
+            @Parameters(index = "1", paramLabel = "KEY", description = "The key.") String key,
+            @Parameters(index = "2", paramLabel = "VALUE", description = "The value.") String value,
+            @Option(names = "--base64", description = "The VALUE is binary, in Base64.")
+                    boolean base64,
+            @Option(
+                            names = "--revision",
+                            paramLabel = "REVISION",
+                            description =
+                                    "Refuse if the KEY has another revision. A new key has 0.")
+                    @Nullable Long revision,
+            @Mixin CoordinationGroup.Selection selection) {
+        CoordinationGroup group = selection.open(connection);
+        PutKeyRequest request =
+                new PutKeyRequest(
+                        group.name,
+                        map,
+                        key,
+                        value,
+                        base64 ? "base64" : null,
+                        revision == null ? null : revision.toString());
+        PutKeyResult result = group.change(PutKeyRequest.PATH, request, PutKeyResult.class);
+        output.text(
+                "Group "
+                        + group.name
+                        + ": set '"
+                        + key
+                        + "' at revision "
+                        + result.revision()
+                        + ".");
+        output.json(result);
     }
 
     @Command(description = "Lists the keys of a map or, without one, the maps.")

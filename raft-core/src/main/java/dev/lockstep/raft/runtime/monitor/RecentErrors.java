@@ -67,6 +67,13 @@ public final class RecentErrors implements RaftListener {
 
     @Override
     public void warned(GroupId group, @Nullable Fault fault) {
+        if (fault == null) {
+            // Hosts rarely start at the same moment, so a wait that has ended was no error.
+            String wait = Fault.Code.FOUNDING_WAITS.name();
+            synchronized (kept) {
+                kept.removeIf(error -> error.code().equals(wait) && group.equals(error.group()));
+            }
+        }
         add(group, fault);
     }
 

@@ -112,7 +112,10 @@ public final class Demo implements Callable<Integer> {
         print("Try SET greeting hello on one and GET greeting on another.");
         String kill = WINDOWS ? "taskkill /F /PID" : "kill -9";
         print("Then end the leader's process with " + kill + " and repeat.");
-        print("Data is in " + directory + ". Role changes are logged below. Press Ctrl-C to stop.");
+        print(
+                "Data is in "
+                        + directory
+                        + ". Changes of leader are logged below. Press Ctrl-C to stop.");
         print("");
     }
 

@@ -87,6 +87,7 @@ final class DemoCluster implements AutoCloseable {
                         redisPort(node),
                         httpPorts.get(node),
                         tokenFile,
+                        Files.createDirectories(data.resolve("backups")),
                         line -> log.accept(name + " | " + line));
         processes.set(node, started);
         return started;

@@ -26,6 +26,7 @@ final class ServerProcess {
      * @param peers the value of {@code --peers}
      * @param data the data directory
      * @param tokenFile the file with the admin endpoint's token
+     * @param backups the directory for scheduled backups, unless the environment names one
      * @param lines receives each line of the server's log
      */
     static ServerProcess start(
@@ -35,6 +36,7 @@ final class ServerProcess {
             int redisPort,
             int httpPort,
             Path tokenFile,
+            Path backups,
             Consumer<String> lines)
             throws IOException {
         // The child's standard input closes when this process exits, even if it is killed.
@@ -58,6 +60,8 @@ final class ServerProcess {
         // Settings meant for another cluster's endpoint would conflict with the demo's.
         builder.environment().keySet().removeIf(name -> name.startsWith("LOCKSTEP_ADMIN_"));
         builder.environment().put("LOCKSTEP_ADMIN_TOKEN_FILE", tokenFile.toString());
+        builder.environment().putIfAbsent("LOCKSTEP_BACKUP_DIRECTORY", backups.toString());
+        builder.environment().putIfAbsent("LOCKSTEP_BACKUP_KEEP", "2");
         Process process = builder.start();
         Thread reader = new Thread(() -> forward(process, lines), node + "-log");
         reader.setDaemon(true);

@@ -1,9 +1,11 @@
 package dev.lockstep.examples.kv.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.lockstep.examples.kv.JavaCommand;
 import java.io.BufferedReader;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -14,9 +16,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -65,6 +69,76 @@ class DemoIT {
                 .atMost(Duration.ofSeconds(30))
                 .until(() -> servers.stream().noneMatch(ProcessHandle::isAlive));
         assertThat(directory.resolve("data/n1")).as("data that it was given").isDirectory();
+    }
+
+    @Test
+    void dashboardOpensGreen() throws Exception {
+        Optional<String> browser = findBrowser();
+        assumeTrue(
+                browser.isPresent() || System.getenv("REQUIRE_BROWSER") != null,
+                "install Chromium or set CHROME_BIN");
+        Process demo = start();
+        try (BufferedReader printed = demo.inputReader(StandardCharsets.UTF_8)) {
+            String url =
+                    printed.lines()
+                            .filter(line -> line.startsWith("Dashboard: "))
+                            .findFirst()
+                            .orElseThrow()
+                            .split(" ", 2)[1];
+            Awaitility.await()
+                    .atMost(Duration.ofMinutes(2))
+                    .untilAsserted(
+                            () ->
+                                    assertThat(render(browser.orElseThrow(), url))
+                                            .as(log())
+                                            .doesNotContain("FOUNDING_WAITS", "LOOP_STALLED")
+                                            .containsPattern(
+                                                    "class=\"[^\"]*good[^\"]*\">Healthy: tolerates 1 node"));
+        } finally {
+            demo.destroy();
+            demo.waitFor();
+        }
+    }
+
+    private static Optional<String> findBrowser() {
+        Stream<String> installed =
+                Pattern.compile(File.pathSeparator)
+                        .splitAsStream(System.getenv().getOrDefault("PATH", ""))
+                        .flatMap(
+                                path ->
+                                        Stream.of("google-chrome", "chromium", "chromium-browser")
+                                                .map(name -> Path.of(path, name)))
+                        .filter(Files::isExecutable)
+                        .map(Path::toString);
+        return Optional.ofNullable(System.getenv("CHROME_BIN")).or(installed::findFirst);
+    }
+
+    /** Returns the page after its scripts have run. */
+    private String render(String browser, String url) throws IOException, InterruptedException {
+        Path page = directory.resolve("page.html");
+        Process tab =
+                new ProcessBuilder(
+                                browser,
+                                "--headless",
+                                "--no-sandbox", // Chromium does not start as root otherwise
+                                "--disable-gpu",
+                                "--disable-background-networking",
+                                "--disable-component-update",
+                                "--no-proxy-server",
+                                "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+                                "--user-data-dir=" + directory.resolve("profile"),
+                                "--virtual-time-budget=3000",
+                                "--dump-dom",
+                                url)
+                        .redirectOutput(page.toFile())
+                        .redirectError(ProcessBuilder.Redirect.DISCARD)
+                        .start();
+        try {
+            tab.waitFor(1, TimeUnit.MINUTES);
+        } finally {
+            tab.destroyForcibly();
+        }
+        return Files.readString(page);
     }
 
     private Process start(String... options) throws IOException {

@@ -1,0 +1,10 @@
+package dev.lockstep.raft.admin.api;
+
+/**
+ * The result of a {@link PutKeyRequest}.
+ *
+ * @param group the group's name
+ * @param revision the key's new {@code modRevision}, as a decimal string
+ * @since 0.9
+ */
+public record PutKeyResult(String group, String revision) {}
