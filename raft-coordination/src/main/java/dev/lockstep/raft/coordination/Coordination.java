@@ -11,6 +11,7 @@ import dev.lockstep.raft.coordination.client.lease.Acquisitions;
 import dev.lockstep.raft.coordination.client.lease.CoordinationMetrics;
 import dev.lockstep.raft.coordination.client.lease.LeaseKeeper;
 import dev.lockstep.raft.coordination.client.lease.LeaseReporter;
+import dev.lockstep.raft.coordination.client.member.ExpiryLog;
 import dev.lockstep.raft.coordination.client.member.LeaseReaper;
 import dev.lockstep.raft.coordination.client.member.MemberLevels;
 import dev.lockstep.raft.coordination.client.member.QuotaKeeper;
@@ -533,9 +534,14 @@ public final class Coordination implements AutoCloseable {
         Coordination member(RaftHost host, RaftGroup replica, CoordinationMachine machine) {
             Coordination coordination =
                     new Coordination(this, replica, replica, machine.quota(), host);
-            machine.leases()
-                    .onExpiry(term -> coordination.metrics.leaseExpired(replica.status(), term));
             Connection connection = coordination.connection;
+            ExpiryLog expiries = new ExpiryLog(connection);
+            machine.leases()
+                    .onExpiry(
+                            expiry -> {
+                                coordination.metrics.leaseExpired(replica.status(), expiry.term());
+                                expiries.add(expiry);
+                            });
             MemberLevels levels = new MemberLevels(connection, replica);
             machine.features().watch(levels);
             connection.loop().execute(levels::run);

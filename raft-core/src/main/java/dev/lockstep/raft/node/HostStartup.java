@@ -3,6 +3,7 @@ package dev.lockstep.raft.node;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.runtime.HostRuntime;
+import dev.lockstep.raft.runtime.LifecycleLog;
 import dev.lockstep.raft.runtime.loop.Threads;
 import dev.lockstep.raft.runtime.monitor.GuardedListener;
 import dev.lockstep.raft.runtime.monitor.GuardedMetrics;
@@ -52,8 +53,9 @@ record HostStartup(
         try {
             settings.witnesses.checkDirectory(store);
             Workers workers = settings.workers == null ? new Threads(self) : settings.workers;
-            return new RaftHost(
-                    HostRuntime.start(parts(store, options, workers)), workers, extensions);
+            HostRuntime runtime = HostRuntime.start(parts(store, options, workers));
+            LifecycleLog.started(RaftHost.libraryVersion(), store, peers);
+            return new RaftHost(runtime, workers, extensions);
         } catch (IOException | RuntimeException | Error e) { // Error: no thread available
             try {
                 store.close(); // releases the directory lock for a later start

@@ -537,6 +537,7 @@ public final class HostRuntime {
             shutdown = sequence;
         }
         if (!failStop.hasFailed()) {
+            attributes.announceShutdown();
             sequence.start(open, hostLoops.first(), timeout, failStop);
         }
         return sequence;
@@ -586,8 +587,9 @@ public final class HostRuntime {
         applyLoops.all().forEach(each -> sequence.then(each.name(), each.loop()::close));
         sequence.then("end", completionLoop::close)
                 .then("watchdog", watchdog::close)
-                .then(CALLBACKS, callbacks::close);
-
+                .then(CALLBACKS, callbacks::close)
+                .then("close", first.hostLog().summary()::flush)
+                .then("close", () -> LifecycleLog.stopped(store.identity()));
         return sequence;
     }
 

@@ -55,7 +55,8 @@ public final class CoordinationMachine implements PublishingStateMachine, KeepAl
     private static final long MAX_TOKEN_TERM = 8_000_000_000_000L;
 
     private final Map<Integer, Structure> structures = new TreeMap<>();
-    private final LeaseTable leases = new LeaseTable();
+    private final PermitTable permits = new PermitTable();
+    private final LeaseTable leases = new LeaseTable(permits);
     private final PrefixAccounts accounts = new PrefixAccounts(structures.values());
     private final BucketTable buckets = new BucketTable(accounts);
     private final Quota quota = new Quota(structures.values());
@@ -66,7 +67,6 @@ public final class CoordinationMachine implements PublishingStateMachine, KeepAl
 
     public CoordinationMachine() {
         structures.put(Wire.LEASES, leases);
-        PermitTable permits = new PermitTable();
         structures.put(Wire.PERMITS, permits);
         maps = new MapTable(permits, accounts);
         structures.put(MapFormat.ID, maps);

@@ -9,8 +9,10 @@ import dev.lockstep.raft.coordination.FencedLock;
 import dev.lockstep.raft.coordination.Lease;
 import dev.lockstep.raft.coordination.LockLostException;
 import dev.lockstep.raft.coordination.Permit;
+import dev.lockstep.raft.coordination.client.member.ExpiryLog;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.runtime.LoggedLines;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
@@ -185,6 +187,31 @@ class LeaseSimulationTest {
             simulation.pass(DEFAULT_TTL);
             assertThat(permit.isHeld()).isTrue();
             assertThat(waiter).isNotDone();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void everyMemberLogsAnExpiryThatFreesALockOnce(long seed) {
+        try (var simulation = new CoordinationSimulation(seed, 0);
+                var log = new LoggedLines(ExpiryLog.class)) {
+            SimulatedClient holder = simulation.client(DEFAULT_TTL);
+            Permit unused = acquire(holder);
+            simulation.pass(DEFAULT_TTL.multipliedBy(3));
+            assertThat(log.messages()).isEmpty();
+
+            holder.process.kill();
+            simulation.pass(DEFAULT_TTL.multipliedBy(3));
+            SimulatedFault.KILL_ALL.inject(simulation);
+            simulation.heal();
+            simulation.pass(DEFAULT_TTL.multipliedBy(3));
+
+            assertThat(log.messages())
+                    .hasSize(3)
+                    .allMatch(
+                            line ->
+                                    line.matches(
+                                            ".* lease \\d+ .*expired, .* That freed lock '.+'"));
         }
     }
 

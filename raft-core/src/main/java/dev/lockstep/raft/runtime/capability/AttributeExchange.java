@@ -37,6 +37,10 @@ import java.util.stream.Collectors;
 public final class AttributeExchange {
     private static final long NO_GROUP = 0;
     private static final long NONE = 0;
+
+    /** The version of a host that is shutting down. All others are odd. */
+    private static final long STOPPING = 2;
+
     static final String TIMEOUTS = "lockstep.election-timeouts";
     private static final long FIRST_RETRY_NANOS = Duration.ofMillis(100).toNanos();
 
@@ -187,8 +191,14 @@ public final class AttributeExchange {
         return table;
     }
 
+    /** Tells the peers that this host is shutting down, so that their logs can say so. */
+    public void announceShutdown() {
+        loop.hostLog().stopping(self.node(), true);
+        loop.post(this::announce);
+    }
+
     private void announce() {
-        version = nextId();
+        version = loop.hostLog().isStopping(self.node()) ? STOPPING : nextId();
         peers.values().forEach(this::request);
     }
 
@@ -228,6 +238,7 @@ public final class AttributeExchange {
             all.put(TIMEOUTS, ownTimeouts);
         }
         loop.send(from, self, NO_GROUP, new AttributesReply(request.id(), all));
+        loop.hostLog().stopping(from, request.version() == STOPPING);
         Peer peer = peer(from);
         // A delayed request from before the peer's first announcement must not undo it.
         if (request.version() != NONE && request.version() != peer.announcedVersion) {

@@ -1,4 +1,4 @@
-/** Creates the loggers of the runtime and the storage. */
+/** Creates the loggers of the runtime and the storage, and limits what they write. */
 @NullMarked
 package dev.lockstep.raft.runtime.logging;
 

@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.monitor;
 
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.runtime.logging.HostLog;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -13,42 +14,48 @@ import org.slf4j.event.Level;
  * share its rate limits. Thread-safe.
  */
 public final class GroupLogger {
-    private final NodeId node;
+    private final HostLog host;
     private final GroupId group;
     private final GroupView view;
-    private final LogRateLimiter infoLimit;
-    private final LogRateLimiter warningLimit;
 
     /**
      * Creates the logger for one group.
      *
      * @param view supplies the term
-     * @param infoLimit limits informational messages
-     * @param warningLimit limits warnings and errors
      */
-    public GroupLogger(
-            NodeId node,
-            GroupId group,
-            GroupView view,
-            LogRateLimiter infoLimit,
-            LogRateLimiter warningLimit) {
-        this.node = node;
+    public GroupLogger(HostLog host, GroupId group, GroupView view) {
+        this.host = host;
         this.group = group;
         this.view = view;
-        this.infoLimit = infoLimit;
-        this.warningLimit = warningLimit;
     }
 
     public void info(Logger log, String format, @Nullable Object... arguments) {
-        write(log, Level.INFO, infoLimit, format, arguments);
+        write(log, Level.INFO, format, arguments);
     }
 
     public void warn(Logger log, String format, @Nullable Object... arguments) {
-        write(log, Level.WARN, warningLimit, format, arguments);
+        write(log, Level.WARN, format, arguments);
     }
 
     public void error(Logger log, String format, @Nullable Object... arguments) {
-        write(log, Level.ERROR, warningLimit, format, arguments);
+        write(log, Level.ERROR, format, arguments);
+    }
+
+    /**
+     * Logs an event that many groups can have at once, and that they then share a line for.
+     *
+     * @param event the text that such groups have in common
+     * @param detail the rest of the text
+     */
+    public void event(Logger log, Level level, String event, String detail) {
+        if (!host.summary().joins(level, group, event, detail)) {
+            write(log, level, "{} on {}: {}{}", group, host.node(), event, detail);
+        }
+    }
+
+    /** Returns whether a host has announced its shutdown, and has not started again. */
+    public boolean isStopping(NodeId node) {
+        return host.isStopping(node);
     }
 
     /**
@@ -74,16 +81,11 @@ public final class GroupLogger {
     }
 
     /** The rate limit also bounds the cost of updating the MDC. */
-    private void write(
-            Logger log,
-            Level level,
-            LogRateLimiter limit,
-            String format,
-            @Nullable Object[] arguments) {
-        if (!isEnabled(log, level) || !limit.tryAcquire(level == Level.ERROR)) {
+    private void write(Logger log, Level level, String format, @Nullable Object... arguments) {
+        if (!isEnabled(log, level) || !host.allows(level)) {
             return;
         }
-        MDC.put("raft.node", node.value());
+        MDC.put("raft.node", host.node().value());
         MDC.put("raft.group", group.name());
         MDC.put("raft.term", Long.toString(view.roleView().term()));
         try {

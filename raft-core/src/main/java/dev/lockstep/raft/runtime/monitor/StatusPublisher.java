@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
+import org.slf4j.event.Level;
 
 /**
  * Publishes a replica's state changes to the logger, the view and the listener. Confined to the
@@ -48,11 +49,7 @@ public final class StatusPublisher {
 
     public void roleChanged(Role role, long term, @Nullable ReplicaId leader) {
         view.roleChanged(role, term, leader);
-        if (leader == null) {
-            log.info(LOG, "{} on {}: {} in term {}, no known leader", group, self, role, term);
-        } else {
-            log.info(LOG, "{} on {}: {} in term {}, leader {}", group, self, role, term, leader);
-        }
+        LOG.debug("{} on {}: {} in term {}, leader {}", group, self, role, term, leader);
         listener.roleChanged(group, role, term, leader == null ? null : leader.node());
     }
 
@@ -76,7 +73,11 @@ public final class StatusPublisher {
     }
 
     public void configurationChanged(Configuration configuration) {
-        log.info(LOG, "{} on {}: {}", group, self, describe(configuration));
+        if (configuration.committed()) {
+            log.event(LOG, Level.INFO, describe(configuration), "");
+        } else {
+            LOG.debug("{} on {}: {}", group, self, describe(configuration));
+        }
         boolean isFromDisk = view.configuration() == null && !view.lacksRecord();
         view.participation().configured(configuration.membership(), self, isFromDisk);
         view.configurationChanged(configuration);
@@ -100,7 +101,8 @@ public final class StatusPublisher {
     }
 
     public void warned(@Nullable Fault fault) {
-        if (fault != null) {
+        // Hosts rarely start at the same moment, so LeaderlessPeriod logs that wait only later.
+        if (fault != null && fault.code() != Fault.Code.FOUNDING_WAITS) {
             log.warn(LOG, "{} on {}: {}", group, self, fault);
         }
         view.warned(fault);
@@ -184,10 +186,11 @@ public final class StatusPublisher {
 
     public void reachabilityChanged(NodeId member, boolean reachable) {
         if (reachable) {
-            log.info(LOG, "{} on {}: member {} is reachable again", group, self, member);
+            log.event(LOG, Level.INFO, "member " + member + " is reachable again", "");
             listener.memberReachable(group, member);
         } else {
-            log.warn(LOG, "{} on {}: member {} is unreachable", group, self, member);
+            Level level = log.isStopping(member) ? Level.INFO : Level.WARN;
+            log.event(LOG, level, "member " + member + " is unreachable", "");
             listener.memberUnreachable(group, member);
         }
     }
@@ -199,16 +202,24 @@ public final class StatusPublisher {
     public void runsOnWitness(boolean now) {
         if (now != view.runsOnWitness()) {
             if (now) {
-                log.warn(
+                log.event(
                         LOG,
-                        "{} depends on its witness to commit: too few full replicas are keeping up",
-                        group);
+                        hasStoppedMember() ? Level.INFO : Level.WARN,
+                        "depends on its witness to commit: too few full replicas are keeping up",
+                        "");
             } else {
-                log.info(LOG, "{} on {} no longer depends on its witness to commit", group, self);
+                log.event(LOG, Level.INFO, "no longer depends on its witness to commit", "");
             }
             view.runsOnWitness(now);
             listener.runsOnWitness(group, now);
         }
+    }
+
+    private boolean hasStoppedMember() {
+        Configuration configuration = view.configuration();
+        return configuration != null
+                && configuration.membership().voters().stream()
+                        .anyMatch(voter -> log.isStopping(voter.node()));
     }
 
     public void halted(Fault fault, long term) {

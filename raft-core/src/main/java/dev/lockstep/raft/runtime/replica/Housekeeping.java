@@ -17,6 +17,7 @@ import dev.lockstep.raft.runtime.peer.PeerRequest;
 import dev.lockstep.raft.runtime.time.LogClockSync;
 import dev.lockstep.raft.runtime.turn.CoreDriver;
 import dev.lockstep.raft.runtime.turn.GroupContext;
+import dev.lockstep.raft.runtime.turn.LeaderlessPeriod;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -80,6 +81,10 @@ final class Housekeeping {
         GroupView view = context.view();
         view.promotionWaits(core.promotionWaits());
         view.noLeaderCause(NoLeaderCause.of(core, view, context.coreLoop().peers().states()));
+        LeaderlessPeriod leaderless = driver.announced().leaderless();
+        if (leaderless != null) {
+            leaderless.review(core, context, now);
+        }
         driver.tickDue(driver.announced().leads() && !isEstablished);
     }
 

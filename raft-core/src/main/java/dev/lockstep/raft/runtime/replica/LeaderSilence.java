@@ -1,5 +1,9 @@
 package dev.lockstep.raft.runtime.replica;
 
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.RequestVote;
+import dev.lockstep.raft.message.Resignation;
+import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.model.ReplicaId;
 import org.jspecify.annotations.Nullable;
 
@@ -8,11 +12,19 @@ import org.jspecify.annotations.Nullable;
  * the proposals that were forwarded to it. Confined to the core loop.
  */
 final class LeaderSilence {
+    /** How a leader has said that it stops leading. */
+    enum Farewell {
+        NONE,
+        TRANSFER,
+        RESIGNATION
+    }
+
     /** The latest known leader, which is kept during an election. */
     private @Nullable ReplicaId leader;
 
     private long heardNanos;
     private boolean challenged;
+    private Farewell farewell = Farewell.NONE;
 
     /** When the election began. A leader that has stepped down has no reason to send anything. */
     private long lostNanos = Long.MAX_VALUE;
@@ -45,6 +57,20 @@ final class LeaderSilence {
         return challenged;
     }
 
+    /** Records a message, if it ends the leadership of the present term. */
+    void noteFarewell(Message message, long term) {
+        if ((message instanceof TimeoutNow order && order.term() == term)
+                || (message instanceof RequestVote vote && vote.transfer() && vote.term() > term)) {
+            farewell = Farewell.TRANSFER;
+        } else if (message instanceof Resignation resignation && resignation.term() == term) {
+            farewell = Farewell.RESIGNATION;
+        }
+    }
+
+    Farewell farewell() {
+        return farewell;
+    }
+
     @Nullable ReplicaId leader() {
         return leader;
     }
@@ -59,6 +85,7 @@ final class LeaderSilence {
             lostNanos = Math.min(lostNanos, nowNanos);
         } else {
             leader = next;
+            farewell = Farewell.NONE;
             challenged = false;
             lostNanos = Long.MAX_VALUE;
             heardNanos = nowNanos;

@@ -207,7 +207,15 @@ final class ReplicaEffects implements Effect.Runner {
         if (meter != null) {
             meter.roleChanged();
         }
-        driver.announced().changed(role, effect.term(), leader);
+        LeaderChange change =
+                new LeaderChange(
+                        context,
+                        core.self(),
+                        driver.announced(),
+                        proposals.silence(),
+                        effect,
+                        drainNanos);
+        driver.announced().changed(role, effect.term(), leader, drainNanos);
         driver.tickDue(true);
         context.turn().forgetWorkingSet();
         duties.leadershipChanged(role == Role.LEADER ? effect.term() : 0);
@@ -219,6 +227,7 @@ final class ReplicaEffects implements Effect.Runner {
             context.view().excuseElectionUntil(context.clock().nanoTime() + timeoutNanos);
         }
         publisher.roleChanged(role, effect.term(), leader);
+        change.log();
         if (leader != null) {
             leaderKnown.run();
         }
@@ -229,7 +238,7 @@ final class ReplicaEffects implements Effect.Runner {
     public void halt(Effect.Halt effect) {
         Fault fault = effect.fault();
         boolean wasLeader = driver.announced().leads();
-        driver.announced().changed(Role.HALTED, core.term(), null);
+        driver.announced().changed(Role.HALTED, core.term(), null, drainNanos);
         driver.tickDue(true);
         duties.leadershipChanged(0);
         if (FaultRecorder.isDurable(fault, core)) {

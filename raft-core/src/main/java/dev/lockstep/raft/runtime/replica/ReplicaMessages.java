@@ -26,6 +26,7 @@ import dev.lockstep.raft.runtime.time.LogClockSync;
 import dev.lockstep.raft.runtime.turn.CoreDriver;
 import dev.lockstep.raft.runtime.turn.CoreLoop;
 import dev.lockstep.raft.runtime.turn.GroupContext;
+import dev.lockstep.raft.runtime.turn.LeaderlessPeriod;
 import dev.lockstep.raft.runtime.turn.ReplicaSender;
 import dev.lockstep.raft.spi.Envelope;
 import java.util.ArrayList;
@@ -152,6 +153,11 @@ final class ReplicaMessages {
 
     /** Handles the messages that are neither part of a write nor a request to the runtime. */
     private void receiveOther(ReplicaId from, Message message) {
+        proposals.silence().noteFarewell(message, core.term());
+        LeaderlessPeriod leaderless = driver.announced().leaderless();
+        if (leaderless != null) {
+            leaderless.heard(from.node(), driver.nowNanos());
+        }
         if (message instanceof LogTimeReply reply) {
             long now = loop.clock().nanoTime();
             long timeoutNanos = driver.options().electionTimeout().toNanos();

@@ -152,6 +152,10 @@ public final class ReplicaProposals {
 
     // ---- messages from peers ----
 
+    LeaderSilence silence() {
+        return silence;
+    }
+
     /** Records a message of any kind. */
     void heard(ReplicaId from, Message message) {
         if (silence.watches(from)) {

@@ -20,6 +20,7 @@ import dev.lockstep.raft.runtime.request.Reads;
 import dev.lockstep.raft.runtime.turn.AnnouncedRole;
 import dev.lockstep.raft.runtime.turn.CoreDriver;
 import dev.lockstep.raft.runtime.turn.GroupContext;
+import dev.lockstep.raft.runtime.turn.LeaderlessPeriod;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,9 +52,6 @@ public final class ReplicaReads {
 
     /** Null until the first read. */
     private @Nullable Reads reads;
-
-    /** Null until a call has waited for a leader. */
-    private @Nullable LeaderWaitWarning waitWarning;
 
     ReplicaReads(
             CoreDriver driver,
@@ -128,9 +126,9 @@ public final class ReplicaReads {
     }
 
     private void warnIfStillWaiting() {
-        if (announced.leader() == null) {
-            waitWarning = waitWarning == null ? new LeaderWaitWarning(context) : waitWarning;
-            waitWarning.start(driver.options().proposalTimeout());
+        LeaderlessPeriod leaderless = announced.leaderless();
+        if (leaderless != null) {
+            leaderless.awaited();
         }
     }
 

@@ -18,7 +18,15 @@ public final class AnnouncedRole {
     private @Nullable ReplicaId leader;
     private @Nullable Fault fault;
 
-    public void changed(Role role, long term, @Nullable ReplicaId leader) {
+    /** Null while a leader is known. */
+    private @Nullable LeaderlessPeriod leaderless;
+
+    public void changed(Role role, long term, @Nullable ReplicaId leader, long nowNanos) {
+        if (leader != null) {
+            leaderless = null;
+        } else if (leaderless == null) {
+            leaderless = new LeaderlessPeriod(nowNanos, this.leader != null);
+        }
         this.role = role;
         this.term = term;
         this.leader = leader;
@@ -30,6 +38,15 @@ public final class AnnouncedRole {
 
     public Role role() {
         return role;
+    }
+
+    public long term() {
+        return term;
+    }
+
+    /** Returns the present period without a leader, or null if one is known. */
+    public @Nullable LeaderlessPeriod leaderless() {
+        return leaderless;
     }
 
     public boolean leads() {

@@ -10,6 +10,7 @@ import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
 import dev.lockstep.raft.runtime.log.FaultRecorder;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.log.HostLogMemory;
+import dev.lockstep.raft.runtime.logging.HostLog;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.loop.InboundLimiter;
@@ -17,7 +18,6 @@ import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.monitor.GroupView;
-import dev.lockstep.raft.runtime.monitor.LogRateLimiter;
 import dev.lockstep.raft.runtime.monitor.PeerDelays;
 import dev.lockstep.raft.runtime.queue.ApplyWakeups;
 import dev.lockstep.raft.spi.Clock;
@@ -117,8 +117,7 @@ public final class CoreLoop implements CoreScheduler {
     private final MemoryBudget budget;
     private final HostLogMemory logMemory;
     private final EntryCacheLimiter cache;
-    private final LogRateLimiter infoLimit;
-    private final LogRateLimiter warningLimit;
+    private final HostLog hostLog;
 
     /** Whether a message was sent outside a group's turn and needs a flush. */
     private boolean unflushed;
@@ -146,10 +145,6 @@ public final class CoreLoop implements CoreScheduler {
         this.cache = new EntryCacheLimiter(memory, this::post);
         this.budget = budget;
         this.clock = clock;
-        this.infoLimit =
-                firstLoop == null ? new LogRateLimiter(clock::nanoTime) : firstLoop.infoLimit;
-        this.warningLimit =
-                firstLoop == null ? new LogRateLimiter(clock::nanoTime) : firstLoop.warningLimit;
         this.transport = transport;
         this.metrics = metrics;
         this.isMeasured = metrics != RaftMetrics.NONE;
@@ -159,6 +154,10 @@ public final class CoreLoop implements CoreScheduler {
         this.first = firstLoop == null ? this : firstLoop;
         this.shared = first == this ? new SharedAccounts(budget, threadSafeTimer) : first.shared;
         this.owners = first == this ? new ConcurrentHashMap<>() : first.owners;
+        this.hostLog =
+                first == this
+                        ? new HostLog(this.failureDetector.node(), clock::nanoTime, threadSafeTimer)
+                        : first.hostLog;
     }
 
     /**
@@ -259,7 +258,11 @@ public final class CoreLoop implements CoreScheduler {
 
     /** Creates a logger for one of this loop's groups. */
     public GroupLogger log(GroupId group, GroupView view) {
-        return new GroupLogger(failureDetector.node(), group, view, infoLimit, warningLimit);
+        return new GroupLogger(hostLog, group, view);
+    }
+
+    public HostLog hostLog() {
+        return hostLog;
     }
 
     /** Returns the host's memory budget. Thread-safe. */

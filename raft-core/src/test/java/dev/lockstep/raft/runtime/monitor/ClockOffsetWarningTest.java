@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.runtime.LoggedLines;
+import dev.lockstep.raft.runtime.logging.HostLog;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -14,11 +15,9 @@ class ClockOffsetWarningTest {
     @Test
     void lastingOffsetIsLoggedEveryTenMinutes() {
         GroupId group = GroupId.of("g");
-        LogRateLimiter limit = new LogRateLimiter(() -> 0);
+        HostLog host = new HostLog(NodeId.of("n1"), () -> 0, (task, nanos) -> {});
         ClockOffsetWarning warning =
-                new ClockOffsetWarning(
-                        group,
-                        new GroupLogger(NodeId.of("n1"), group, new GroupView(), limit, limit));
+                new ClockOffsetWarning(group, new GroupLogger(host, group, new GroupView()));
         try (LoggedLines lines = new LoggedLines(ClockOffsetWarning.class)) {
             warning.measured(0, 5_000);
             warning.measured(0, 900);

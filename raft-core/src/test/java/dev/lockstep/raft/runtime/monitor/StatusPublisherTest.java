@@ -11,6 +11,8 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.LoggedLines;
+import dev.lockstep.raft.runtime.logging.HostLog;
+import dev.lockstep.raft.runtime.logging.LogRateLimiter;
 import dev.lockstep.raft.spi.RaftListener;
 import java.util.List;
 import java.util.Map;
@@ -35,11 +37,7 @@ class StatusPublisherTest {
                     view,
                     new RaftListener() {},
                     new GroupLogger(
-                            NODE,
-                            GROUP,
-                            view,
-                            new LogRateLimiter(() -> nowNanos),
-                            new LogRateLimiter(() -> nowNanos)));
+                            new HostLog(NODE, () -> nowNanos, (task, nanos) -> {}), GROUP, view));
 
     @AfterEach
     void stop() {
@@ -55,26 +53,25 @@ class StatusPublisherTest {
 
         assertThat(lines.all())
                 .extracting(ILoggingEvent::getMDCPropertyMap)
-                .containsExactly(context("7"), context("7"), context("7"), context("8"));
+                .containsExactly(context("7"), context("7"), context("8"));
         assertThat(MDC.get("raft.node")).isNull();
         assertThat(MDC.get("raft.group")).isNull();
         assertThat(MDC.get("raft.term")).isNull();
     }
 
     @Test
-    void missingLeaderAndMembershipAreLoggedInWords() {
+    void onlyACommittedMembershipIsLogged() {
         ReplicaId self = new ReplicaId(NODE, new UUID(1, 1));
         ReplicaId learner = new ReplicaId(NodeId.of("n2"), new UUID(2, 2));
         Membership members = new Membership(List.of(self), List.of(), List.of(learner), List.of());
-        announcer.roleChanged(Role.FOLLOWER, 7, null);
+        announcer.configurationChanged(new Configuration(3, members, false));
         announcer.configurationChanged(new Configuration(3, members, true));
 
         assertThat(lines.all())
                 .extracting(ILoggingEvent::getFormattedMessage)
                 .containsExactly(
-                        "g on " + self + ": FOLLOWER in term 7, no known leader",
-                        "g on %s: committed membership at index 3: voters [%s], learners [%s]"
-                                .formatted(self, self, learner));
+                        "g on n1: committed membership at index 3: voters [%s], learners [%s]"
+                                .formatted(self, learner));
     }
 
     private static Map<String, String> context(String term) {
@@ -85,13 +82,13 @@ class StatusPublisherTest {
     @Test
     void logMessagesAreRateLimited() {
         for (int i = 0; i < 10 * LogRateLimiter.MAX_PER_SECOND; i++) {
-            announcer.roleChanged(Role.FOLLOWER, i, null);
+            announcer.warned(new Fault(Fault.Code.AMNESIA, "wiped"));
         }
         assertThat(lines.all()).hasSize(LogRateLimiter.MAX_PER_SECOND);
         announcer.halted(new Fault(Fault.Code.BUG, "bad"), 8);
         assertThat(lines.all()).hasSize(LogRateLimiter.MAX_PER_SECOND + 1);
         nowNanos += 1_000_000_000;
-        announcer.roleChanged(Role.LEADER, 9, null);
+        announcer.warned(new Fault(Fault.Code.AMNESIA, "wiped"));
         assertThat(lines.all()).hasSize(LogRateLimiter.MAX_PER_SECOND + 2);
     }
 }

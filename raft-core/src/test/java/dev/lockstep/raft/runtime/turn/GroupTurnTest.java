@@ -8,7 +8,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.LoggedLines;
 import dev.lockstep.raft.runtime.ManualLoop;
 import dev.lockstep.raft.runtime.SuppliedClock;
-import dev.lockstep.raft.runtime.monitor.LogRateLimiter;
+import dev.lockstep.raft.runtime.logging.LogRateLimiter;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.RaftMetrics;

@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongConsumer;
+import java.util.function.Consumer;
 
 /**
  * The leases of a group. The table holds no time: the leader measures how long a renewal count
@@ -47,7 +47,12 @@ public final class LeaseTable implements Structure {
     /** The leases that an operator has revoked. They are not renewed, and so expire. */
     private final Set<Long> revoked = new TreeSet<>();
 
-    private volatile LongConsumer expiryListener = term -> {};
+    private final PermitTable permits;
+    private volatile Consumer<LeaseExpiry> expiryListener = expiry -> {};
+
+    public LeaseTable(PermitTable permits) {
+        this.permits = permits;
+    }
 
     /** One lease. */
     public record Row(long id, long ttlMillis, long renewals) {}
@@ -57,8 +62,8 @@ public final class LeaseTable implements Structure {
         return view;
     }
 
-    /** Sets a listener that gets the term of each expiry, on the thread that applies it. */
-    public void onExpiry(LongConsumer listener) {
+    /** Sets a listener that gets each expiry, on the thread that applies it. */
+    public void onExpiry(Consumer<LeaseExpiry> listener) {
         expiryListener = listener;
     }
 
@@ -167,8 +172,15 @@ public final class LeaseTable implements Structure {
             for (Row row : rows) {
                 if (term == context.command().position().term()
                         && row.equals(leases.get(row.id()))) {
+                    LeaseExpiry expiry =
+                            new LeaseExpiry(
+                                    term,
+                                    context.command().timestampMillis(),
+                                    row,
+                                    LeaseNames.find(permits, row.id()),
+                                    permits.heldBy(row.id()));
                     context.endLease(row.id());
-                    expiryListener.accept(term);
+                    expiryListener.accept(expiry);
                 }
             }
             return Payload.EMPTY;

@@ -149,6 +149,17 @@ public final class PermitTable implements Structure {
         return Collections.unmodifiableNavigableMap(queues);
     }
 
+    /** Returns the granted requests of a lease, except for the one that names it. */
+    List<PermitRequest> heldBy(long lease) {
+        return ticketsOf(lease).stream()
+                .filter(
+                        each ->
+                                !LeaseNames.isName(each)
+                                        && queueOf(each).holders().containsKey(each))
+                .map(Ticket::request)
+                .toList();
+    }
+
     /** Returns the requests that hold or wait under a lease. */
     public Collection<Ticket> ticketsOf(long lease) {
         Owner owner = owners.get(lease);

@@ -1,8 +1,8 @@
-package dev.lockstep.raft.runtime.monitor;
+package dev.lockstep.raft.runtime.logging;
 
-import dev.lockstep.raft.runtime.logging.Loggers;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
+import org.slf4j.event.Level;
 
 /**
  * Limits the rate of log messages about groups. Thousands of groups can change leader or halt at
@@ -14,28 +14,40 @@ public final class LogRateLimiter {
     public static final int MAX_PER_SECOND = 100;
 
     private static final Logger LOG = Loggers.of(LogRateLimiter.class);
+    private static final String SUPPRESSING =
+            "More than "
+                    + MAX_PER_SECOND
+                    + " log messages about groups in one second; suppressing the rest. 'lockstep"
+                    + " status' and listeners still report every fault";
     private static final long SECOND_NANOS = 1_000_000_000;
 
     private final LongSupplier nanoTime;
+    private final Level level;
     private long startNanos;
     private int lines;
 
     /** Counted apart, so that many warnings hide no halt. */
     private int errors;
 
-    public LogRateLimiter(LongSupplier nanoTime) {
+    /**
+     * Creates a limiter.
+     *
+     * @param level that of the limited messages, and so of the notice that some are suppressed
+     */
+    LogRateLimiter(LongSupplier nanoTime, Level level) {
         this.nanoTime = nanoTime;
+        this.level = level;
     }
 
-    /** Returns whether a message may be logged, and warns when the first is suppressed. */
+    /** Returns whether a message may be logged, and reports when the first is suppressed. */
     boolean tryAcquire(boolean isError) {
         int line = count(isError);
         if (line == MAX_PER_SECOND + 1) {
-            LOG.warn(
-                    "More than {} log messages about groups in one second; "
-                            + "suppressing the rest. 'lockstep status' and listeners still "
-                            + "report every fault",
-                    MAX_PER_SECOND);
+            if (level == Level.INFO) {
+                LOG.info(SUPPRESSING);
+            } else {
+                LOG.warn(SUPPRESSING);
+            }
         }
         return line <= MAX_PER_SECOND;
     }

@@ -1,0 +1,61 @@
+package dev.lockstep.raft.runtime;
+
+import dev.lockstep.raft.model.LogText;
+import dev.lockstep.raft.model.PeerAddress;
+import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.Peers;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+
+/** Writes the first and the last line of a host's log. */
+public final class LifecycleLog {
+    private static final Logger LOG = Loggers.of(LifecycleLog.class);
+
+    private LifecycleLog() {}
+
+    public static void started(String version, LogStore store, Peers peers) {
+        HostIdentity self = store.identity();
+        LOG.info(
+                "Lockstep {} has started: cluster {}, node {}, {}, address {}",
+                version,
+                self.cluster(),
+                self.node(),
+                location(store),
+                address(self, peers));
+    }
+
+    private static String address(HostIdentity self, Peers peers) {
+        PeerAddress address = null;
+        try {
+            address = peers.resolver().resolve(self.node());
+        } catch (IOException | RuntimeException e) {
+            LOG.debug("This host's address is unknown", e);
+        }
+        return address == null ? "unknown" : address.toString().split("=", 2)[1];
+    }
+
+    private static String location(LogStore store) {
+        String directories = "";
+        try {
+            directories =
+                    store.volumes().stream()
+                            .map(LogStore.Volume::directory)
+                            .filter(Objects::nonNull)
+                            .map(directory -> LogText.escape(directory.toAbsolutePath()))
+                            .collect(Collectors.joining(" and "));
+        } catch (IOException | RuntimeException | LinkageError e) {
+            LOG.debug("The store's volumes are unknown", e);
+        }
+        return directories.isEmpty()
+                ? "storage " + store.getClass().getName()
+                : "directory " + directories;
+    }
+
+    static void stopped(HostIdentity self) {
+        LOG.info("Lockstep has stopped: cluster {}, node {}", self.cluster(), self.node());
+    }
+}

@@ -1,0 +1,60 @@
+package dev.lockstep.raft.runtime.logging;
+
+import dev.lockstep.raft.model.NodeId;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import java.util.function.ObjLongConsumer;
+import org.slf4j.Logger;
+import org.slf4j.event.Level;
+
+/** Holds what the log messages of a host's groups share. Thread-safe. */
+public final class HostLog {
+    private static final Logger LOG = Loggers.of(HostLog.class);
+
+    private final NodeId node;
+    private final LogRateLimiter infoLimit;
+    private final LogRateLimiter warningLimit;
+    private final EventSummary summary;
+
+    /** The hosts, this one too, that have announced a shutdown and have not started again. */
+    private final Set<NodeId> stopping = ConcurrentHashMap.newKeySet();
+
+    /**
+     * Creates the log of one host.
+     *
+     * @param timer runs a task after a delay in nanoseconds; must be thread-safe
+     */
+    public HostLog(NodeId node, LongSupplier nanoTime, ObjLongConsumer<Runnable> timer) {
+        this.node = node;
+        infoLimit = new LogRateLimiter(nanoTime, Level.INFO);
+        warningLimit = new LogRateLimiter(nanoTime, Level.WARN);
+        summary = new EventSummary(node, nanoTime, timer, this::allows);
+    }
+
+    public NodeId node() {
+        return node;
+    }
+
+    public EventSummary summary() {
+        return summary;
+    }
+
+    /** Counts a message about a group, and returns whether the rate limit lets it be logged. */
+    public boolean allows(Level level) {
+        return (level == Level.INFO ? infoLimit : warningLimit).tryAcquire(level == Level.ERROR);
+    }
+
+    /** Records whether a host is shutting down, which explains its silence afterwards. */
+    public void stopping(NodeId host, boolean isStopping) {
+        if (!isStopping) {
+            stopping.remove(host);
+        } else if (stopping.add(host) && !host.equals(node)) {
+            LOG.info("{}: {} is shutting down", node, host);
+        }
+    }
+
+    public boolean isStopping(NodeId host) {
+        return stopping.contains(host);
+    }
+}
