@@ -54,7 +54,7 @@ record HostStartup(
             settings.witnesses.checkDirectory(store);
             Workers workers = settings.workers == null ? new Threads(self) : settings.workers;
             HostRuntime runtime = HostRuntime.start(parts(store, options, workers));
-            LifecycleLog.started(RaftHost.libraryVersion(), store, peers);
+            LifecycleLog.started(RaftHost.libraryVersion(), store, peers, workers);
             return new RaftHost(runtime, workers, extensions);
         } catch (IOException | RuntimeException | Error e) { // Error: no thread available
             try {

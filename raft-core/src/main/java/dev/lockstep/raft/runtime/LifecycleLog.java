@@ -6,6 +6,7 @@ import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.Peers;
+import dev.lockstep.raft.spi.Workers;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -14,10 +15,30 @@ import org.slf4j.Logger;
 /** Writes the first and the last line of a host's log. */
 public final class LifecycleLog {
     private static final Logger LOG = Loggers.of(LifecycleLog.class);
+    private static final long MAX_WAIT_MILLIS = 200;
 
     private LifecycleLog() {}
 
-    public static void started(String version, LogStore store, Peers peers) {
+    /** The resolver and the store may block, which must not delay the start for long. */
+    public static void started(String version, LogStore store, Peers peers, Workers workers) {
+        Runnable write = () -> writeStart(version, store, peers);
+        if (!workers.canStall()) {
+            write.run();
+            return;
+        }
+        Thread thread = new Thread(write, "lockstep-" + store.identity().node() + "-start");
+        thread.setDaemon(true);
+        try {
+            thread.start();
+            thread.join(MAX_WAIT_MILLIS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (OutOfMemoryError noThread) {
+            write.run();
+        }
+    }
+
+    private static void writeStart(String version, LogStore store, Peers peers) {
         HostIdentity self = store.identity();
         LOG.info(
                 "Lockstep {} has started: cluster {}, node {}, {}, address {}",

@@ -2,6 +2,8 @@ package dev.lockstep.raft.spring;
 
 import dev.lockstep.raft.model.LogText;
 import java.io.IOException;
+import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.diagnostics.FailureAnalysis;
@@ -14,6 +16,9 @@ import org.springframework.boot.diagnostics.FailureAnalyzer;
 final class StartFailureAnalyzer implements FailureAnalyzer {
     private static final String LIBRARY = "dev.lockstep.raft.";
     private static final String STARTER = StartFailureAnalyzer.class.getPackageName() + ".";
+
+    private static final Pattern OWN_OR_JDK =
+            Pattern.compile("^(dev\\.lockstep\\.raft|java|jdk)\\.");
 
     /** Far above the depth of any context's beans. A chain of causes can have a cycle. */
     private static final int MAX_CAUSES = 100;
@@ -28,20 +33,20 @@ final class StartFailureAnalyzer implements FailureAnalyzer {
                 .orElse(null);
     }
 
-    /** Returns whether the library has thrown it, with only its own code up to the starter. */
+    /** Returns whether the library has thrown it, in a call that Spring made of the starter. */
     private static boolean isRefusal(Throwable thrown) {
         if (!(thrown instanceof IllegalArgumentException
                 || thrown instanceof IllegalStateException
                 || thrown instanceof IOException)) {
             return false;
         }
-        StackTraceElement[] frames = thrown.getStackTrace();
-        return frames.length > 0
-                && frames[0].getClassName().startsWith(LIBRARY)
-                && Stream.of(frames)
-                        .map(StackTraceElement::getClassName)
-                        .takeWhile(name -> name.startsWith(LIBRARY) || name.startsWith("java."))
-                        .anyMatch(name -> name.startsWith(STARTER));
+        List<String> classes =
+                Stream.of(thrown.getStackTrace()).map(StackTraceElement::getClassName).toList();
+        List<String> inner = classes.stream().takeWhile(OWN_OR_JDK.asPredicate()).toList();
+        return inner.stream().anyMatch(name -> name.startsWith(STARTER))
+                && inner.get(0).startsWith(LIBRARY)
+                && inner.size() < classes.size()
+                && classes.get(inner.size()).startsWith("org.springframework.");
     }
 
     private static FailureAnalysis describe(Throwable refusal) {

@@ -91,7 +91,14 @@ public final class Cluster {
         return read(
                 "/v1/cluster",
                 ClusterInfo.class,
-                info -> info.groups() > 0 && info.unavailableGroups() == 0);
+                info -> info.groups() > 0 && info.unavailableGroups() == 0 && !isPartial(info));
+    }
+
+    /** Returns whether most voters could not be asked, as by an endpoint that reaches no other. */
+    private static boolean isPartial(ClusterInfo info) {
+        List<ClusterNode> voters =
+                info.nodes().stream().filter(node -> node.voterIn() > 0).toList();
+        return 2 * voters.stream().filter(node -> node.info() == null).count() > voters.size();
     }
 
     /**

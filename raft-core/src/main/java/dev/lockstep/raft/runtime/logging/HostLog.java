@@ -1,7 +1,8 @@
 package dev.lockstep.raft.runtime.logging;
 
 import dev.lockstep.raft.model.NodeId;
-import java.util.Set;
+import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
@@ -12,13 +13,18 @@ import org.slf4j.event.Level;
 public final class HostLog {
     private static final Logger LOG = Loggers.of(HostLog.class);
 
+    /** Longer than the restart of a pod on another machine. */
+    private static final long RESTART_NANOS = Duration.ofMinutes(5).toNanos();
+
     private final NodeId node;
     private final LogRateLimiter infoLimit;
     private final LogRateLimiter warningLimit;
     private final EventSummary summary;
 
-    /** The hosts, this one too, that have announced a shutdown and have not started again. */
-    private final Set<NodeId> stopping = ConcurrentHashMap.newKeySet();
+    private final LongSupplier nanoTime;
+
+    /** When each host, this one too, announced a shutdown, unless it has started again. */
+    private final Map<NodeId, Long> stopping = new ConcurrentHashMap<>();
 
     /**
      * Creates the log of one host.
@@ -27,6 +33,7 @@ public final class HostLog {
      */
     public HostLog(NodeId node, LongSupplier nanoTime, ObjLongConsumer<Runnable> timer) {
         this.node = node;
+        this.nanoTime = nanoTime;
         infoLimit = new LogRateLimiter(nanoTime, Level.INFO);
         warningLimit = new LogRateLimiter(nanoTime, Level.WARN);
         summary = new EventSummary(node, nanoTime, timer, this::allows);
@@ -49,12 +56,18 @@ public final class HostLog {
     public void stopping(NodeId host, boolean isStopping) {
         if (!isStopping) {
             stopping.remove(host);
-        } else if (stopping.add(host) && !host.equals(node)) {
+        } else if (stopping.putIfAbsent(host, nanoTime.getAsLong()) == null && !host.equals(node)) {
             LOG.info("{}: {} is shutting down", node, host);
         }
     }
 
     public boolean isStopping(NodeId host) {
-        return stopping.contains(host);
+        return stopping.containsKey(host);
+    }
+
+    /** Returns whether a host has been shut down for longer than a restart takes. */
+    public boolean isOverdue(NodeId host) {
+        Long sinceNanos = stopping.get(host);
+        return sinceNanos != null && nanoTime.getAsLong() - sinceNanos >= RESTART_NANOS;
     }
 }

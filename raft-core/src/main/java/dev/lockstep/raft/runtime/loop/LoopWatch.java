@@ -7,7 +7,6 @@ import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.RaftListener;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReentrantLock;
@@ -70,8 +69,8 @@ public final class LoopWatch {
         volatile @Nullable Thread thread;
         volatile long sentNanos;
 
-        /** Guarded by {@link #reporting}. */
-        StackTraceElement[] sampled = {};
+        /** The callers of the load at the last check. Guarded by {@link #reporting}. */
+        List<StackTraceElement> loadSite = List.of();
 
         Probe(String name, EventLoop loop, boolean isVital) {
             this.name = name;
@@ -103,10 +102,13 @@ public final class LoopWatch {
         void excuseLoading(long now) {
             Thread running = thread;
             if (running != null && !reported && stalledNanos(now) > 0) {
-                StackTraceElement[] before = sampled;
-                sampled = running.getStackTrace();
-                if (Stream.of(sampled).anyMatch(LoopWatch::isLoading)
-                        && !Arrays.equals(before, sampled)) {
+                List<StackTraceElement> before = loadSite;
+                loadSite =
+                        Stream.of(running.getStackTrace())
+                                .dropWhile(frame -> !isLoading(frame))
+                                .skip(1) // a static initializer that blocks may be at any line
+                                .toList();
+                if (!loadSite.isEmpty() && !loadSite.equals(before)) {
                     sentNanos = now;
                 }
             }

@@ -58,6 +58,11 @@ public final class GroupLogger {
         return host.isStopping(node);
     }
 
+    /** Returns whether a host has been shut down for longer than a restart takes. */
+    public boolean isOverdue(NodeId node) {
+        return host.isOverdue(node);
+    }
+
     /**
      * Logs an unexpected exception. Never throws, because the caller must still serve other groups.
      *

@@ -12,6 +12,7 @@ import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.RaftListener;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -23,6 +24,8 @@ import org.slf4j.event.Level;
  */
 public final class StatusPublisher {
     private static final Logger LOG = Loggers.of(StatusPublisher.class);
+    private static final String ON_WITNESS =
+            "depends on its witness to commit: too few full replicas are keeping up";
 
     private final GroupId group;
     private final ReplicaId self;
@@ -37,6 +40,9 @@ public final class StatusPublisher {
     private long comparedIndex;
 
     private @Nullable Outcome loggedOutcome;
+
+    /** Whether the group commits with its witness because a host is restarting. */
+    private boolean isWitnessExcused;
 
     public StatusPublisher(
             GroupId group, ReplicaId self, GroupView view, RaftListener listener, GroupLogger log) {
@@ -74,9 +80,9 @@ public final class StatusPublisher {
 
     public void configurationChanged(Configuration configuration) {
         if (configuration.committed()) {
-            log.event(LOG, Level.INFO, describe(configuration), "");
+            log.event(LOG, Level.INFO, "committed membership", describe(configuration));
         } else {
-            LOG.debug("{} on {}: {}", group, self, describe(configuration));
+            LOG.debug("{} on {}: uncommitted membership{}", group, self, describe(configuration));
         }
         boolean isFromDisk = view.configuration() == null && !view.lacksRecord();
         view.participation().configured(configuration.membership(), self, isFromDisk);
@@ -86,8 +92,7 @@ public final class StatusPublisher {
 
     private static String describe(Configuration configuration) {
         Membership members = configuration.membership();
-        return (configuration.committed() ? "committed" : "uncommitted")
-                + " membership at index "
+        return " at index "
                 + configuration.index()
                 + ": voters "
                 + members.voters()
@@ -201,25 +206,25 @@ public final class StatusPublisher {
 
     public void runsOnWitness(boolean now) {
         if (now != view.runsOnWitness()) {
+            isWitnessExcused = now && anyVoter(log::isStopping);
             if (now) {
-                log.event(
-                        LOG,
-                        hasStoppedMember() ? Level.INFO : Level.WARN,
-                        "depends on its witness to commit: too few full replicas are keeping up",
-                        "");
+                log.event(LOG, isWitnessExcused ? Level.INFO : Level.WARN, ON_WITNESS, "");
             } else {
                 log.event(LOG, Level.INFO, "no longer depends on its witness to commit", "");
             }
             view.runsOnWitness(now);
             listener.runsOnWitness(group, now);
+        } else if (isWitnessExcused && anyVoter(log::isOverdue)) {
+            isWitnessExcused = false;
+            log.event(LOG, Level.WARN, ON_WITNESS, ". A host has shut down and not returned");
         }
     }
 
-    private boolean hasStoppedMember() {
+    private boolean anyVoter(Predicate<NodeId> condition) {
         Configuration configuration = view.configuration();
         return configuration != null
                 && configuration.membership().voters().stream()
-                        .anyMatch(voter -> log.isStopping(voter.node()));
+                        .anyMatch(voter -> condition.test(voter.node()));
     }
 
     public void halted(Fault fault, long term) {

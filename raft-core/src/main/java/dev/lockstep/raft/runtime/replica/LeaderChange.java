@@ -68,13 +68,15 @@ final class LeaderChange {
     private Line cause(ReplicaId former, boolean isNewTerm, LeaderSilence silence) {
         long silentNanos = silence.nanos(nowNanos);
         boolean isConnected = context.coreLoop().peers().states().getOrDefault(former.node(), true);
-        String cause = "another host started an election";
+        String cause = "an election has begun";
         if (context.log().isStopping(former.node())) {
             cause = "it is shutting down";
         } else if (isNewTerm && silence.farewell() == LeaderSilence.Farewell.TRANSFER) {
             cause = "it transferred leadership";
         } else if (former.equals(self)) {
             cause = isNewTerm ? cause : causeOfResignation();
+        } else if (isRemoved()) {
+            cause = "this host is not a member";
         } else if (silence.farewell() == LeaderSilence.Farewell.RESIGNATION) {
             cause = "it stepped down";
         } else if (2 * silentNanos >= context.options().electionTimeout().toNanos()) {
@@ -86,6 +88,11 @@ final class LeaderChange {
             cause = DISCONNECTED;
         }
         return new Line(cause, "");
+    }
+
+    private boolean isRemoved() {
+        Configuration configuration = context.view().configuration();
+        return configuration != null && !configuration.membership().contains(self);
     }
 
     private String causeOfResignation() {

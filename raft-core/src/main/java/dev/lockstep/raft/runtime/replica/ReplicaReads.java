@@ -20,7 +20,6 @@ import dev.lockstep.raft.runtime.request.Reads;
 import dev.lockstep.raft.runtime.turn.AnnouncedRole;
 import dev.lockstep.raft.runtime.turn.CoreDriver;
 import dev.lockstep.raft.runtime.turn.GroupContext;
-import dev.lockstep.raft.runtime.turn.LeaderlessPeriod;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.ArrayList;
 import java.util.List;
@@ -126,10 +125,7 @@ public final class ReplicaReads {
     }
 
     private void warnIfStillWaiting() {
-        LeaderlessPeriod leaderless = announced.leaderless();
-        if (leaderless != null) {
-            leaderless.awaited();
-        }
+        announced.awaitLeader(context.clock().nanoTime());
     }
 
     private Reads reads() {

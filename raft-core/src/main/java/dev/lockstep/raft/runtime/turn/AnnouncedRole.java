@@ -49,6 +49,14 @@ public final class AnnouncedRole {
         return leaderless;
     }
 
+    /** Records that a call without a deadline waits for a leader, if none is known. */
+    public void awaitLeader(long nowNanos) {
+        changed(role, term, leader, nowNanos); // the first role may not be announced yet
+        if (leaderless != null) {
+            leaderless.awaited(nowNanos);
+        }
+    }
+
     public boolean leads() {
         return role == Role.LEADER;
     }

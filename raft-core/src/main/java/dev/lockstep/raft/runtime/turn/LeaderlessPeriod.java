@@ -37,7 +37,7 @@ public final class LeaderlessPeriod {
     private final long startNanos;
     private final boolean followsLeader;
     private final Map<NodeId, Long> heardNanos = new HashMap<>();
-    private boolean isAwaited;
+    private @Nullable Long awaitedNanos;
     private boolean hasWarned;
     private boolean hasLostQuorum;
 
@@ -56,8 +56,8 @@ public final class LeaderlessPeriod {
     }
 
     /** Records a call without a deadline, which has no exception to carry the cause. */
-    public void awaited() {
-        isAwaited = true;
+    void awaited(long nowNanos) {
+        awaitedNanos = awaitedNanos == null ? nowNanos : awaitedNanos;
     }
 
     /** Warns if that is due. The replica's own timers run often enough. */
@@ -76,7 +76,8 @@ public final class LeaderlessPeriod {
                 warn(context, fault.toString(), ""); // every other fault is logged at once
             }
         } else if (!expectsLeader(core, configuration)) {
-            if (isAwaited && isLate) {
+            if (awaitedNanos != null
+                    && nowNanos - awaitedNanos >= context.options().proposalTimeout().toNanos()) {
                 warnOfCause(context, nowNanos);
             }
         } else {
@@ -135,16 +136,24 @@ public final class LeaderlessPeriod {
         hasLostQuorum =
                 lacksMajority(members.voters(), missing)
                         || lacksMajority(members.outgoing(), missing);
+        boolean isOne = missing.size() == 1;
+        boolean haveStopped = missing.stream().allMatch(context.log()::isStopping);
+        String state =
+                haveStopped
+                        ? (isOne ? "has" : "have") + " shut down"
+                        : (isOne ? "does" : "do") + " not respond";
         warn(
                 context,
-                (hasLostQuorum ? "no quorum" : "no leader")
-                        + ", because "
-                        + missing
-                        + " of the voters "
-                        + voters(members).toList()
-                        + (missing.size() == 1 ? " does" : " do")
-                        + " not respond",
-                consequence(nowNanos) + ". Start those hosts, or repair the network to them");
+                "no %s, because %s of the voters %s %s"
+                        .formatted(
+                                hasLostQuorum ? "quorum" : "leader",
+                                missing,
+                                voters(members).toList(),
+                                state),
+                consequence(nowNanos)
+                        + (haveStopped
+                                ? ""
+                                : ". Start those hosts, or repair the network to them"));
     }
 
     private static boolean lacksMajority(List<ReplicaId> voters, List<NodeId> missing) {

@@ -29,6 +29,7 @@ class StatusPublisherTest {
 
     private final LoggedLines lines = new LoggedLines(StatusPublisher.class);
     private long nowNanos;
+    private final HostLog host = new HostLog(NODE, () -> nowNanos, (task, nanos) -> {});
     private final GroupView view = new GroupView();
     private final StatusPublisher announcer =
             new StatusPublisher(
@@ -36,8 +37,7 @@ class StatusPublisherTest {
                     new ReplicaId(NODE, new UUID(1, 1)),
                     view,
                     new RaftListener() {},
-                    new GroupLogger(
-                            new HostLog(NODE, () -> nowNanos, (task, nanos) -> {}), GROUP, view));
+                    new GroupLogger(host, GROUP, view));
 
     @AfterEach
     void stop() {
@@ -72,6 +72,24 @@ class StatusPublisherTest {
                 .containsExactly(
                         "g on n1: committed membership at index 3: voters [%s], learners [%s]"
                                 .formatted(self, learner));
+    }
+
+    @Test
+    void dependingOnTheWitnessWarnsOnceTheStoppedHostIsOverdue() {
+        ReplicaId stopped = new ReplicaId(NodeId.of("n2"), new UUID(2, 2));
+        view.configurationChanged(
+                new Configuration(0, Membership.ofVoters(List.of(stopped)), true));
+        host.stopping(stopped.node(), true);
+
+        announcer.runsOnWitness(true);
+        nowNanos += 299_000_000_000L;
+        announcer.runsOnWitness(true);
+        assertThat(lines.warnings()).isEmpty();
+
+        nowNanos += 1_000_000_000L;
+        announcer.runsOnWitness(true);
+        announcer.runsOnWitness(true);
+        assertThat(lines.warnings()).singleElement().asString().contains("not returned");
     }
 
     private static Map<String, String> context(String term) {

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -162,7 +163,7 @@ class HostLogTest {
     }
 
     @Test
-    void silentHostsAreNamedAndAHostThatIsCutOffFromOneKnowsOfNoLostQuorum() {
+    void onlyTheMinorityOfAPartitionWarnsAndNamesTheOthers() {
         try (RaftCluster cluster = RaftCluster.simulated(5, 1)) {
             ReplicatedGroup<Empty> group = cluster.open("g", Empty::new);
             lead(cluster, group, "n1");
@@ -197,6 +198,29 @@ class HostLogTest {
             cluster.host("n3").open("g", new Empty());
             cluster.join(leader);
             assertThat(log.warnings()).hasSize(1);
+        }
+    }
+
+    @Test
+    void replicaThatIsNotAMemberWarnsOnlyIfACallWaitsForItsLeader() {
+        try (RaftCluster cluster = RaftCluster.simulated(3, 1)) {
+            String added = cluster.add();
+            List<NodeId> voters = Stream.of("n1", "n2", "n3").map(NodeId::of).toList();
+            for (String group : List.of("awaited", "idle")) {
+                voters.forEach(node -> cluster.host(node.value()).open(group, voters, new Empty()));
+            }
+            cluster.pass(SETTLE);
+
+            cluster.host(added).open("idle", voters, new Empty());
+            var unused = cluster.host(added).open("awaited", voters, new Empty()).awaitLeader();
+            cluster.pass(Duration.ofMinutes(1));
+
+            assertThat(log.warnings())
+                    .filteredOn(line -> line.contains("no leader"))
+                    .singleElement()
+                    .asString()
+                    .startsWith("awaited on " + added)
+                    .contains("is not a member");
         }
     }
 
