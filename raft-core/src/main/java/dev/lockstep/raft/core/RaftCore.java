@@ -284,7 +284,7 @@ public final class RaftCore {
             state.env.disconnected(disconnected.peer());
             state.health.transfers.onDisconnected(disconnected.peer());
             roles.current().onDisconnected(disconnected.peer());
-            state.histories.forget(disconnected.peer());
+            state.histories.onDisconnected(disconnected.peer());
         } else if (event instanceof Event.NotListening closed) {
             if (isFullVoterWithWitnesses()) {
                 state.env.closed(closed.peer());

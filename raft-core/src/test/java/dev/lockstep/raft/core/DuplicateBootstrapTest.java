@@ -270,6 +270,34 @@ class DuplicateBootstrapTest {
         assertThat(initialVoter.core.fault()).isNull();
     }
 
+    /** Staging has the same node names, and dials an address that this host has taken over. */
+    @Test
+    void memberContinuesBesideAClusterWithItsNamesWhileItHearsOneOfItsOwn() {
+        List<ReplicaId> others =
+                nodes(3).stream().map(node -> new ReplicaId(node, new UUID(9, 9))).toList();
+        Founding staging = new Founding(new UUID(8, 8), Membership.ofVoters(others), true);
+        FoundingState report =
+                new FoundingState(
+                        nodes(3),
+                        staging,
+                        false,
+                        nodes(3),
+                        FoundingState.Commands.NONE,
+                        FoundingState.Topic.RECORD);
+        for (boolean hearsLeader : List.of(true, false)) {
+            CoreProbe member = replica(id(1), CoreProbe.founding(3));
+            member.step(new Event.Connected(id(2).node()));
+            if (hearsLeader) {
+                member.append(2, 3, LogPosition.ZERO, List.of(), 0);
+            }
+
+            member.step(new Event.Received(others.get(2), report));
+            member.passDeadlines(3); // an election does not change the count
+
+            assertThat(member.core.fault() == null).isEqualTo(hearsLeader);
+        }
+    }
+
     /** The last change removed the leader, which then transfers leadership to this replica. */
     @Test
     void lastVoterAcceptsMessagesFromTheLeaderThatRemovedTheOthers() {

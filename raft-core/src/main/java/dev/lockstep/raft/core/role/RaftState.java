@@ -136,7 +136,8 @@ public final class RaftState {
                         configurations,
                         commands,
                         nonMembers,
-                        transitions);
+                        transitions,
+                        role);
         unopened = new UnopenedVoters(env, bootstrap, outbox, configurations, histories);
         if (corrupt.exist()) {
             repair = newRepair();
