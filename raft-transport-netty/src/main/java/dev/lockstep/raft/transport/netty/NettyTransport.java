@@ -45,6 +45,7 @@ public final class NettyTransport implements Transport {
     private final NettyOptions options;
     private final NameLookup lookup;
     private final @Nullable TlsOptions tlsOptions;
+    private final @Nullable TlsMigration migration;
     private final @Nullable SslProvider tlsProvider;
     private final TransportCounters counters = new TransportCounters();
     private final AtomicBoolean used = new AtomicBoolean();
@@ -59,6 +60,16 @@ public final class NettyTransport implements Transport {
             @Nullable TlsOptions tls,
             @Nullable SslProvider provider,
             NameLookup lookup) {
+        this(options, tls, null, provider, lookup);
+    }
+
+    private NettyTransport(
+            NettyOptions options,
+            @Nullable TlsOptions tls,
+            @Nullable TlsMigration migration,
+            @Nullable SslProvider provider,
+            NameLookup lookup) {
+        this.migration = migration;
         this.options = options;
         this.tlsOptions = tls;
         this.tlsProvider = provider;
@@ -103,6 +114,26 @@ public final class NettyTransport implements Transport {
      */
     public static NettyTransport tls(TlsOptions tls, NettyOptions options) {
         return new NettyTransport(options, tls, null, NameLookup.SYSTEM);
+    }
+
+    /**
+     * Creates a transport that accepts both TLS and plaintext, for the rolling restarts that take a
+     * cluster from one to the other. It is no safer than {@link #plaintext()}, and has a finding
+     * that says so. It never changes the protocol in which it dials.
+     *
+     * @param tls the certificate, key and trusted CAs
+     * @param options the limits and timeouts
+     * @param step the protocol in which it dials
+     * @since 0.9
+     */
+    public static NettyTransport migrating(
+            TlsOptions tls, NettyOptions options, TlsMigration step) {
+        return new NettyTransport(
+                options,
+                Objects.requireNonNull(tls, "tls"),
+                Objects.requireNonNull(step, "step"),
+                null,
+                NameLookup.SYSTEM);
     }
 
     /**
@@ -157,6 +188,9 @@ public final class NettyTransport implements Transport {
                         counters,
                         lookup);
         runtime = started;
+        if (migration != null) {
+            started.acceptPlaintext(migration == TlsMigration.DIAL_TLS);
+        }
         started.listen(lookup);
     }
 
@@ -168,6 +202,15 @@ public final class NettyTransport implements Transport {
     /** Returns the TLS options, or empty for plaintext. */
     public Optional<TlsOptions> tlsOptions() {
         return Optional.ofNullable(tlsOptions);
+    }
+
+    /**
+     * Returns the step of the migration to TLS, or empty if only one protocol is accepted.
+     *
+     * @since 0.9
+     */
+    public Optional<TlsMigration> tlsMigration() {
+        return Optional.ofNullable(migration);
     }
 
     /**

@@ -20,6 +20,7 @@ import io.netty.channel.EventLoop;
 import io.netty.handler.ssl.SslHandler;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -44,6 +45,10 @@ final class ConnectionContext {
 
     /** Null in plaintext. */
     final @Nullable TlsManager tls;
+
+    // A migration to TLS changes these before the first connection.
+    volatile boolean acceptsPlaintext;
+    volatile boolean dialsTls;
 
     final NodeIdClaims claims = new NodeIdClaims();
     final RefusalReporter refusals;
@@ -86,6 +91,8 @@ final class ConnectionContext {
         this.address = address;
         this.loopback = new LoopbackCheck(self.node(), options.bindAddress() != null);
         this.tls = tls;
+        this.acceptsPlaintext = tls == null;
+        this.dialsTls = tls != null;
         this.tlsWork = tlsWork;
         this.options = options;
         this.receiver = receiver;
@@ -130,19 +137,23 @@ final class ConnectionContext {
         }
     }
 
-    /** Adds mismatch detection and, if enabled, TLS to a new channel's pipeline. */
+    /** Adds mismatch detection and, if it is certain to be used, TLS to a new pipeline. */
     void secure(Channel channel, boolean dials) {
         if (!dials) {
             channel.pipeline().addLast(new TlsMismatchDetector(this));
         }
-        if (tls != null) {
-            SslHandler handler = tls.handler(channel, dials, workFor(channel));
-            if (channel.alloc() instanceof BoundedAllocator) {
-                // By default it keeps the bytes of 16 reads, in a buffer that grows to megabytes.
-                handler.setDiscardAfterReads(1);
-            }
-            channel.pipeline().addLast(handler);
+        if (dials ? dialsTls : !acceptsPlaintext) {
+            channel.pipeline().addLast(tlsHandler(channel, dials));
         }
+    }
+
+    SslHandler tlsHandler(Channel channel, boolean dials) {
+        SslHandler handler = Objects.requireNonNull(tls).handler(channel, dials, workFor(channel));
+        if (channel.alloc() instanceof BoundedAllocator) {
+            // By default it keeps the bytes of 16 reads, in a buffer that grows to megabytes.
+            handler.setDiscardAfterReads(1);
+        }
+        return handler;
     }
 
     /**

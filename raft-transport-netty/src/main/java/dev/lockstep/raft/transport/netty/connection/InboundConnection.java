@@ -48,6 +48,7 @@ final class InboundConnection extends PeerConnection {
     private String from = "";
     private @Nullable NodeId peer;
     private boolean helloReceived;
+    private boolean isUsed;
     private boolean handshaking;
     private boolean received;
     private boolean receivedControl;
@@ -100,8 +101,14 @@ final class InboundConnection extends PeerConnection {
                 .orElseThrow();
     }
 
+    /** Returns whether the peer has sent more than its part of the handshake. */
+    boolean isUsed() {
+        return isUsed;
+    }
+
     @Override
     boolean handle(ChannelHandlerContext ctx, Frame frame) {
+        isUsed = helloReceived && !(frame instanceof Frame.Refusal);
         if (frame instanceof Frame.Data carried) {
             // The decoder refuses envelopes before the handshake.
             host.counters.framesReceived.increment();
@@ -199,7 +206,7 @@ final class InboundConnection extends PeerConnection {
         Frame.HelloAck ack =
                 new Frame.HelloAck(
                         version, host.self, hello.challenge(), links.addresses(node), true, true);
-        write(ctx, checksummed(HandshakeFrames.encode(ack)));
+        write(ctx, checksummed(ctx, HandshakeFrames.encode(ack)));
         startBlocks(ctx);
         ctx.flush();
         idleTimeoutNanos =

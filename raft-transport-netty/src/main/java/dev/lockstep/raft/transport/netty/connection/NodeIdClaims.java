@@ -101,6 +101,18 @@ final class NodeIdClaims {
         }
     }
 
+    /**
+     * Returns whether a host has used the connection that it dialled, and so has accepted this one.
+     */
+    boolean isAcceptedBy(HostIdentity host) {
+        Claim claim = byNode.get(host.node());
+        InboundConnection inbound =
+                claim == null || claim.accepted == null || !claim.holder.equals(host)
+                        ? null
+                        : claim.accepted.pipeline().get(InboundConnection.class);
+        return inbound != null && inbound.isUsed();
+    }
+
     /** Returns whether a connection to or from the node is open. */
     boolean isConnected(NodeId node) {
         return byNode.containsKey(node);

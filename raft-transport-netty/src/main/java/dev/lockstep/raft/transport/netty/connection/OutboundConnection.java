@@ -28,6 +28,11 @@ final class OutboundConnection extends PeerConnection {
 
     /** Receives the events of an outbound connection. */
     interface Listener {
+        /** Returns whether a host cannot be the peer, although it has the peer's name. */
+        default boolean isOtherHost(HostIdentity found) {
+            return false;
+        }
+
         void onEstablished(Channel channel, Frame.HelloAck ack);
 
         void onPong(boolean acknowledgesProbe);
@@ -50,7 +55,7 @@ final class OutboundConnection extends PeerConnection {
                         challenge,
                         (int) host.options.keepaliveInterval().toMillis(),
                         host.address);
-        write(ctx, HandshakeFrames.magic(), checksummed(HandshakeFrames.encode(hello)));
+        write(ctx, HandshakeFrames.magic(), checksummed(ctx, HandshakeFrames.encode(hello)));
         ctx.flush();
         expectHandshake(ctx);
     }
@@ -109,6 +114,11 @@ final class OutboundConnection extends PeerConnection {
             refuse(ctx, peer, peer, fault);
             return;
         }
+        if (owner.isOtherHost(ack.host())) {
+            settled = true;
+            disconnect(ctx);
+            return;
+        }
         verifyBoot(ctx, ack.host(), conflict -> onBootVerified(ctx, ack, conflict));
     }
 
@@ -124,7 +134,7 @@ final class OutboundConnection extends PeerConnection {
             return;
         }
         host.refusals.forget(refusalKey(peer));
-        if (isUnchecked()) {
+        if (isUnchecked(ctx)) {
             TransportLog.LOG.info(
                     "{}: {} sends no checksums, so this connection relies on TCP's. Upgrade it to 0.4 or later",
                     host.self.node(),

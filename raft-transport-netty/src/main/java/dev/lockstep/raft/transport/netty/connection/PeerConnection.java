@@ -91,8 +91,13 @@ abstract class PeerConnection extends FrameReader {
     }
 
     /** Returns whether the connection has neither TLS nor checksums. */
-    final boolean isUnchecked() {
-        return host.tls == null && !checksumsAgreed;
+    final boolean isUnchecked(ChannelHandlerContext ctx) {
+        return !hasTls(ctx) && !checksumsAgreed;
+    }
+
+    /** A host that migrates to TLS has connections of both kinds. */
+    private static boolean hasTls(ChannelHandlerContext ctx) {
+        return ctx.pipeline().get(SslHandler.class) != null;
     }
 
     /** Reads a whole block at a time once blocks have started, which may be within one buffer. */
@@ -114,8 +119,8 @@ abstract class PeerConnection extends FrameReader {
     }
 
     /** Adds a checksum to a handshake frame, unless TLS already detects altered bytes. */
-    final byte[] checksummed(byte[] frame) {
-        return host.tls == null ? HandshakeChecksum.append(frame) : frame;
+    final byte[] checksummed(ChannelHandlerContext ctx, byte[] frame) {
+        return hasTls(ctx) ? frame : HandshakeChecksum.append(frame);
     }
 
     /** Switches both directions to blocks if that was agreed. Call it right after the HelloAck. */
@@ -133,7 +138,7 @@ abstract class PeerConnection extends FrameReader {
             try {
                 if (!firstFrameSeen) {
                     firstFrameSeen = true;
-                    checksumsAgreed = host.tls == null && HandshakeChecksum.verify(in);
+                    checksumsAgreed = !hasTls(ctx) && HandshakeChecksum.verify(in);
                 }
                 item = host.decoder.next(in, sender());
             } catch (ChecksumException e) {
@@ -208,7 +213,7 @@ abstract class PeerConnection extends FrameReader {
         stop();
         refused = true;
         host.counters.connectionsRefused.increment();
-        byte[] refusal = checksummed(HandshakeFrames.encode(new Frame.Refusal(fault)));
+        byte[] refusal = checksummed(ctx, HandshakeFrames.encode(new Frame.Refusal(fault)));
         ctx.writeAndFlush(Unpooled.wrappedBuffer(refusal)).addListener(ChannelFutureListener.CLOSE);
         host.refusals.report(known, refusalKey(claimed), fault);
     }
@@ -284,7 +289,10 @@ abstract class PeerConnection extends FrameReader {
     /** Returns a fault if the certificate does not prove the claimed identity; null without TLS. */
     final @Nullable Fault verifyCertificate(ChannelHandlerContext ctx, HostIdentity claimed) {
         TlsManager tls = host.tls;
-        return tls == null ? null : tls.faultOf(claimed, ctx.channel(), remote(ctx.channel()));
+        boolean isPlaintext = host.acceptsPlaintext && !hasTls(ctx);
+        return tls == null || isPlaintext
+                ? null
+                : tls.faultOf(claimed, ctx.channel(), remote(ctx.channel()));
     }
 
     @Override

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.spi.Envelope;
+import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LinkDelay;
 import dev.lockstep.raft.spi.PeerResolver;
 import dev.lockstep.raft.transport.netty.address.NameLookup;
@@ -101,7 +102,7 @@ final class PeerLink implements OutboundConnection.Listener {
     private @Nullable Keepalive keepalive;
     private @Nullable Future<?> keepaliveTicks;
 
-    private record KnownAddress(PeerAddress address, InetSocketAddress at) {}
+    private record KnownAddress(PeerAddress address, InetSocketAddress at, HostIdentity host) {}
 
     /**
      * @param bootstrap creates connections; has no handler yet
@@ -303,6 +304,24 @@ final class PeerLink implements OutboundConnection.Listener {
         connecting.addListener(done -> whenDone.run());
     }
 
+    /**
+     * An address that the resolver has not supplied may now belong to a cluster with the same
+     * names. A new directory counts there only if it has dialled this host and accepted it.
+     */
+    @Override
+    public boolean isOtherHost(HostIdentity found) {
+        KnownAddress last = lastKnown;
+        boolean isOther =
+                guessed
+                        && last != null
+                        && !found.isOfSameDirectory(last.host())
+                        && !host.claims.isAcceptedBy(found);
+        if (isOther) {
+            logFailure("a host with another directory answers at this guessed address");
+        }
+        return isOther;
+    }
+
     @Override
     public void onEstablished(Channel established, Frame.HelloAck ack) {
         LOG.info("{}: connected to {}", host.self.node(), dialled);
@@ -312,7 +331,7 @@ final class PeerLink implements OutboundConnection.Listener {
         closedPortReports = 0;
         establishedNanos = System.nanoTime();
         if (dialled != null && dialledAt != null) {
-            lastKnown = new KnownAddress(dialled, dialledAt);
+            lastKnown = new KnownAddress(dialled, dialledAt, ack.host());
         }
         OutboundQueue opened =
                 new OutboundQueue(

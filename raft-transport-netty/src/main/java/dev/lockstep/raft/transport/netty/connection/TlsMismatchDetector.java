@@ -12,7 +12,8 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 /**
  * Detects from the first byte of an inbound connection that only one side uses TLS, and responds
  * with a plaintext refusal. A plaintext peer can read it, and a TLS peer sees that this host has no
- * TLS. If both sides agree, the handler removes itself.
+ * TLS. If both sides agree, the handler removes itself. On a host that accepts both, it first adds
+ * TLS if the peer uses it.
  */
 final class TlsMismatchDetector extends ChannelInboundHandlerAdapter {
     private static final int TLS_HANDSHAKE = 22;
@@ -31,6 +32,12 @@ final class TlsMismatchDetector extends ChannelInboundHandlerAdapter {
         boolean isTls = host.tls != null;
         if (refused) {
             in.release();
+        } else if (isTls && host.acceptsPlaintext) {
+            if (in.getByte(in.readerIndex()) == TLS_HANDSHAKE) {
+                ctx.pipeline().addAfter(ctx.name(), null, host.tlsHandler(ctx.channel(), false));
+            }
+            ctx.fireChannelRead(in);
+            ctx.pipeline().remove(this);
         } else if (in.getByte(in.readerIndex()) == (isTls ? PLAINTEXT : TLS_HANDSHAKE)) {
             refused = true;
             in.release();
@@ -56,7 +63,8 @@ final class TlsMismatchDetector extends ChannelInboundHandlerAdapter {
                                 + host.self.node()
                                 + ", which "
                                 + instead
-                                + ". Enable TLS on all hosts of a cluster, or on none.");
+                                + ". Enable TLS on all hosts of a cluster, or on none. To change that in"
+                                + " rolling restarts, use tls-migration.");
         host.counters.connectionsRefused.increment();
         ctx.writeAndFlush(Unpooled.wrappedBuffer(HandshakeFrames.encode(new Frame.Refusal(fault))))
                 .addListener(written -> PeerConnection.abort(ctx));

@@ -17,6 +17,7 @@ import dev.lockstep.raft.transport.netty.platform.LoopThread;
 import dev.lockstep.raft.transport.netty.platform.NettyEventLoop;
 import dev.lockstep.raft.transport.netty.platform.SocketBackend;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
+import dev.lockstep.raft.transport.netty.tls.PlaintextFinding;
 import dev.lockstep.raft.transport.netty.tls.TlsManager;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
@@ -32,6 +33,7 @@ import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -146,6 +148,12 @@ public final class TransportRuntime {
         }
     }
 
+    /** Makes a transport with TLS accept plaintext too. Call it before {@link #listen}. */
+    public void acceptPlaintext(boolean dialsTls) {
+        host.acceptsPlaintext = true;
+        host.dialsTls = dialsTls;
+    }
+
     /** Binds the listening socket, then dials the listed peers. */
     public void listen(NameLookup lookup) throws IOException {
         InetSocketAddress where = host.options.bindAddress();
@@ -198,7 +206,7 @@ public final class TransportRuntime {
                 host.self.node(),
                 NetUtil.toSocketAddressString(
                         address.getAddress().getHostAddress(), address.getPort()),
-                host.tls == null ? "plaintext" : "TLS",
+                host.tls == null ? "plaintext" : host.acceptsPlaintext ? "TLS or plaintext" : "TLS",
                 SocketBackend.name());
         host.loop.execute(
                 () -> {
@@ -279,7 +287,11 @@ public final class TransportRuntime {
 
     /** Thread-safe. */
     public List<HostFinding> findings() {
-        return host.loopback.findings(host::hasInboundConnection);
+        List<HostFinding> all = new ArrayList<>(host.loopback.findings(host::hasInboundConnection));
+        if (host.tls != null && host.acceptsPlaintext) {
+            all.add(PlaintextFinding.of("peer"));
+        }
+        return all;
     }
 
     public void close() {
