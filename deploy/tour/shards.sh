@@ -14,7 +14,8 @@ COPY --from=lockstep-kv:local /opt/kv /opt/kv
 COPY --from=lockstep-kv:local /opt/lockstep /opt/lockstep
 COPY --from=lockstep-kv:local /usr/local/bin /usr/local/bin
 COPY --chown=0:10001 . /opt/service
-ENTRYPOINT ["java", "-cp", "/opt/service:/opt/service/*:/opt/kv/*:/opt/kv/lib/*", "ShardedService"]
+ENTRYPOINT ["java", "-Dsun.net.inetaddr.ttl=1", "-cp", "/opt/service:/opt/service/*:/opt/kv/*:/opt/kv/lib/*", \
+    "ShardedService"]
 END
     DOCKER_BUILDKIT=0 docker build -q -t sharded:local "$context"
     docker save sharded:local | ctr -n k8s.io images import -

@@ -17,7 +17,8 @@ EXPOSE 6379 7100 8080
 # Asks /ready with bash, since the base image may have no HTTP client.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=60s \
     CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/$LOCKSTEP_HTTP_PORT && printf 'GET /ready HTTP/1.0\\r\\n\\r\\n' >&3 && read -r _ code _ <&3 && cat <&3 && [ $code = 200 ]"]
-ENTRYPOINT ["java", "-cp", "/opt/kv/*:/opt/kv/lib/*", "@/opt/kv/jvm.options", "dev.lockstep.examples.kv.Server"]
+# A container that restarts may have a new IP address, and the JVM would cache the old one for 30 s.
+ENTRYPOINT ["java", "-Dsun.net.inetaddr.ttl=1", "-cp", "/opt/kv/*:/opt/kv/lib/*", "@/opt/kv/jvm.options", "dev.lockstep.examples.kv.Server"]
 
 # The group can read the jars even if they were built under a umask of 027.
 COPY --chown=0:10001 target/lib/ /opt/kv/lib/

@@ -5,9 +5,11 @@ import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.runtime.request.CommandSizeLimit;
 import dev.lockstep.raft.spi.FileDescriptors;
 import dev.lockstep.raft.transport.netty.NettyTransport;
+import dev.lockstep.raft.transport.netty.TlsMigration;
 import dev.lockstep.raft.transport.netty.TlsOptions;
 import dev.lockstep.raft.transport.netty.platform.NettyThreadLocals;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
+import dev.lockstep.raft.transport.netty.tls.PlaintextFinding;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -68,6 +70,7 @@ public final class ClientServer implements AutoCloseable {
         private @Nullable Authorizer authorizer;
         private final List<Authorizer> keptAuthorizers = new ArrayList<>();
         private @Nullable Boolean plaintext;
+        private @Nullable TlsMigration migration;
         private @Nullable Boolean clientCertificates;
         private @Nullable TlsOptions keptTls;
         private boolean keepsClientCertificates;
@@ -125,6 +128,18 @@ public final class ClientServer implements AutoCloseable {
         }
 
         /**
+         * Sets the step of a migration to TLS. In either step, a server with both {@link #tls} and
+         * {@link #plaintext} accepts both protocols, and has a finding that says so. A plaintext
+         * client presents no certificate. The step has no effect on a server with only one of them.
+         *
+         * @since 0.9
+         */
+        public Builder tlsMigration(TlsMigration step) {
+            migration = Objects.requireNonNull(step, "step");
+            return this;
+        }
+
+        /**
          * Sets the authorizer, in place of an earlier one that was not {@linkplain #keepAuthorizer
          * kept}. Default: every client that can connect may use every group.
          */
@@ -159,6 +174,7 @@ public final class ClientServer implements AutoCloseable {
         public Builder keepTls() {
             checkKeptTls();
             keptTls = tls;
+            forbidsPlaintext |= tls != null && plaintext == null;
             keepsClientCertificates |=
                     needsCertificate() || Objects.equals(clientCertificates, true);
             forbidsPlaintext |= Objects.equals(plaintext, false);
@@ -287,7 +303,7 @@ public final class ClientServer implements AutoCloseable {
                         "{}: serving clients at {} ({})",
                         host.identity().node(),
                         address,
-                        tls == null ? "plaintext" : "TLS");
+                        tls == null ? "plaintext" : acceptsBoth() ? "TLS or plaintext" : "TLS");
                 if (requestLimitBytes() < maxRequestBytes) {
                     ServerRuntime.LOG.warn(
                             "{}: requests above {} bytes are refused although client-server.max-request-bytes is {},"
@@ -298,16 +314,29 @@ public final class ClientServer implements AutoCloseable {
                             maxRequestBytes);
                 }
                 ClientPortTls keys = security.tls();
+                Runnable certificates =
+                        keys == null
+                                ? () -> {}
+                                : host.reportCertificates(() -> keys.certificates("client"));
+                Runnable finding =
+                        acceptsBoth()
+                                ? host.reportFindings(() -> List.of(PlaintextFinding.of("client")))
+                                : () -> {};
                 return new ClientServer(
                         runtime,
                         address,
-                        keys == null
-                                ? () -> {}
-                                : host.reportCertificates(() -> keys.certificates("client")));
+                        () -> {
+                            certificates.run();
+                            finding.run();
+                        });
             } catch (IOException | RuntimeException e) {
                 runtime.close();
                 throw e;
             }
+        }
+
+        private boolean acceptsBoth() {
+            return tls != null && Objects.equals(plaintext, true);
         }
 
         private boolean needsCertificate() {
@@ -334,14 +363,16 @@ public final class ClientServer implements AutoCloseable {
             }
             if (forbidsPlaintext && Objects.equals(plaintext, true)) {
                 throw new IllegalArgumentException(
-                        "plaintext(true) contradicts client-server.plaintext=false; remove one");
+                        keptTls != null
+                                ? "tls and plaintext exclude each other; remove one"
+                                : "plaintext(true) contradicts client-server.plaintext=false; remove one");
             }
         }
 
         private void check(InetAddress bind) {
             checkKeptTls();
             boolean plaintext = Objects.equals(this.plaintext, true);
-            if (tls != null && plaintext) {
+            if (tls != null && plaintext && migration == null) {
                 throw new IllegalArgumentException(
                         "tls and plaintext exclude each other; remove one");
             }
@@ -370,6 +401,7 @@ public final class ClientServer implements AutoCloseable {
                             tls == null
                                     ? null
                                     : ClientPortTls.forServer(NettyTransport.keySources(tls)),
+                            acceptsBoth(),
                             needsCertificate(),
                             authorizers());
             String conflict = security.conflictWithPeers(host, List.of());

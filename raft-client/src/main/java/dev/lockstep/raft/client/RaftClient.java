@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.runtime.loop.JdkCaches;
 import dev.lockstep.raft.transport.netty.NettyTransport;
+import dev.lockstep.raft.transport.netty.TlsMigration;
 import dev.lockstep.raft.transport.netty.TlsOptions;
 import dev.lockstep.raft.transport.netty.platform.NettyThreadLocals;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
@@ -109,6 +110,7 @@ public final class RaftClient implements AutoCloseable {
         private @Nullable TlsOptions tls;
         private @Nullable Path trusted;
         private boolean plaintext;
+        private @Nullable TlsMigration migration;
         private String token = "";
         private @Nullable Supplier<String> tokenSupplier;
         private Duration timeout = Duration.ofSeconds(10);
@@ -164,6 +166,19 @@ public final class RaftClient implements AutoCloseable {
         /** Allows connections without TLS to addresses other than loopback. Default: false. */
         public Builder plaintext(boolean allowed) {
             plaintext = allowed;
+            return this;
+        }
+
+        /**
+         * Sets the step of a migration to TLS, which permits both {@code tls} and {@link
+         * #plaintext}. It has no effect on a client with only one of them. With {@link
+         * TlsMigration#DIAL_PLAINTEXT}, the client uses TLS for an address once a host there
+         * refuses plaintext, so it needs no further restart. It never falls back from TLS.
+         *
+         * @since 0.9
+         */
+        public Builder tlsMigration(TlsMigration step) {
+            migration = Objects.requireNonNull(step, "step");
             return this;
         }
 
@@ -224,7 +239,8 @@ public final class RaftClient implements AutoCloseable {
                                 + (cluster == null ? "a cluster" : "a seed")
                                 + "; set it on the builder");
             }
-            if (plaintext && (tls != null || trusted != null)) {
+            boolean hasTls = tls != null || trusted != null;
+            if (plaintext && hasTls && migration == null) {
                 throw new IllegalArgumentException(
                         "tls and plaintext exclude each other; remove one");
             }
@@ -234,7 +250,7 @@ public final class RaftClient implements AutoCloseable {
                                     cluster,
                                     seeds,
                                     loadTls(),
-                                    plaintext,
+                                    plaintext && !(hasTls && migration == TlsMigration.DIAL_TLS),
                                     new Request.Hello(FrameHandler.MAX_VERSION, firstToken),
                                     timeout),
                             callbacks),

@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.spi.HostIdentity;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -42,6 +43,7 @@ final class ServerConnection extends FrameHandler {
     private long ageMillis;
     private long idleMillis;
     private long unsentBytes;
+    private boolean isPlaintext;
     private boolean oversizedBuffer;
     private boolean closeAnnounced;
     private long lingerMillis;
@@ -85,6 +87,7 @@ final class ServerConnection extends FrameHandler {
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
+        isPlaintext = context.pipeline().get(SslHandler.class) == null;
         HostIdentity self = server.host().identity();
         write(
                 0,
@@ -148,7 +151,7 @@ final class ServerConnection extends FrameHandler {
         }
         useVersion(hello.version());
         X509Certificate certificate = null;
-        if (server.security().needsCertificate()) {
+        if (server.security().needsCertificate() && !isPlaintext) {
             List<X509Certificate> chain = certificates();
             String conflict = server.security().conflictWithPeers(server.host(), chain);
             if (conflict != null) {

@@ -32,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -178,9 +179,15 @@ final class ServerRuntime {
         }
         ClientPortTls tls = security.tls();
         if (tls != null) {
-            SslHandler handler = tls.handler(channel, loop.tlsWork());
-            handler.engine().setNeedClientAuth(security.needsCertificate());
-            channel.pipeline().addLast(handler);
+            Supplier<SslHandler> handler =
+                    () -> {
+                        SslHandler created = tls.handler(channel, loop.tlsWork());
+                        created.engine().setNeedClientAuth(security.needsCertificate());
+                        return created;
+                    };
+            channel.pipeline()
+                    .addLast(
+                            security.acceptsBoth() ? new ProtocolDetector(handler) : handler.get());
         }
         ServerConnection connection = new ServerConnection(this, remote);
         connections.add(connection);

@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /** How a server authenticates and authorizes its clients. */
 record ServerSecurity(
-        @Nullable ClientPortTls tls, boolean needsCertificate, List<Authorizer> authorizers) {
+        @Nullable ClientPortTls tls,
+        boolean acceptsBoth,
+        boolean needsCertificate,
+        List<Authorizer> authorizers) {
     /**
      * Checks that client certificates are useless on the peer port. That port admits unlisted
      * nodes, so any certificate from a CA that it trusts could join the cluster.

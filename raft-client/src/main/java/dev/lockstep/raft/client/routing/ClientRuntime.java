@@ -28,6 +28,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -41,6 +42,9 @@ public final class ClientRuntime {
     static final Logger LOG = LoggerFactory.getLogger("dev.lockstep.raft.client.RaftClient");
     private static final long DRAIN_MILLIS = 1000;
     private static final long DRAIN_POLL_NANOS = 2_000_000;
+
+    /** Longer than a host is without a leader in an election with the default timeout. */
+    private static final long MIN_REDIAL_MILLIS = 2000;
 
     /** Bounds the results that wait for the callback thread. */
     private static final long HEAP_SHARE_BYTES = Runtime.getRuntime().maxMemory() / 8;
@@ -69,12 +73,20 @@ public final class ClientRuntime {
     private final Set<RemoteSession> sessions = new HashSet<>();
     private final Set<Address> referrals = new LinkedHashSet<>();
     private final Map<Address, List<Address>> alternatives = new HashMap<>();
+    private final Dialer dialer;
     private final Ticker ticker;
+
+    /** Differs between clients, so that they do not redial together. */
+    private final long redialMillis =
+            MIN_REDIAL_MILLIS + ThreadLocalRandom.current().nextLong(MIN_REDIAL_MILLIS / 2);
+
+    private long ageMillis;
     private String token;
     private boolean stopped;
 
     public ClientRuntime(ClientSettings settings, @Nullable Executor executor) {
         this.settings = settings;
+        dialer = new Dialer(settings);
         token = settings.hello().token();
         loop = new NetworkLoop("lockstep-client", settings.tls());
         callbacks = new CallbackThread(loop, executor);
@@ -294,6 +306,19 @@ public final class ClientRuntime {
         return connection(connections, address);
     }
 
+    /**
+     * Returns the address of a further connection, for a group that has had no leader on the first
+     * one, or null if none is due. All such groups share it, and it changes every few seconds. The
+     * first connection stays, because other groups may use it.
+     */
+    @Nullable Address redial(Address address, long leaderlessMillis) {
+        Connection first = connections.get(address);
+        return leaderlessMillis < redialMillis || first == null || !first.isReady()
+                ? null
+                : new Address(
+                        address.host(), address.port(), address.ip(), ageMillis / redialMillis);
+    }
+
     /** Returns a second connection to a host; see {@link UrgentRoute}. */
     Connection spareConnection(Address address) {
         return connection(spareConnections, address);
@@ -313,8 +338,9 @@ public final class ClientRuntime {
                             address,
                             settings,
                             loop,
+                            dialer.about(address),
                             this::referred,
-                            others -> resolved(address, others));
+                            others -> resolved(address.firstDial(), others));
             connection.renewToken(token);
             open.put(address, connection);
             lookups.execute(connection::open);
@@ -366,6 +392,7 @@ public final class ClientRuntime {
         if (stopped) {
             return;
         }
+        ageMillis += elapsedMillis;
         allConnections().forEach(connection -> connection.tick(elapsedMillis));
         connections.values().removeIf(Connection::isClosed);
         spareConnections.values().removeIf(Connection::isClosed);

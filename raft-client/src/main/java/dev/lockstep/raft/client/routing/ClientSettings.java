@@ -8,7 +8,12 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A client's validated settings. */
+/**
+ * A client's validated settings.
+ *
+ * @param plaintext whether plaintext is allowed beyond loopback. Together with {@code tls}, it is
+ *     used until a host refuses it
+ */
 public record ClientSettings(
         ClusterId cluster,
         List<Address> seeds,

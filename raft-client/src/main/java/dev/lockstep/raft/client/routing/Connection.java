@@ -18,6 +18,7 @@ import io.netty.channel.ChannelInitializer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,6 +53,14 @@ final class Connection extends FrameHandler {
 
     private static final long TRAFFIC_HALF_LIFE_MILLIS = 5000;
 
+    /** A lookup that takes longer than this gives way to the last known IP address. */
+    private static final long LOOKUP_MILLIS = 1000;
+
+    private static final String CHECK_PORT =
+            ". Check that this is a client port, and that both ends or neither use TLS";
+
+    private static final SecureRandom RANDOM = new SecureRandom();
+
     /** A request in flight. An ordered command outside a session cannot be sent again. */
     private record Pending(Consumer<Response> handler, boolean unrepeatable) {}
 
@@ -62,6 +71,20 @@ final class Connection extends FrameHandler {
     private final Consumer<List<Address>> alternatives;
     private final Map<Long, Pending> pending = new LinkedHashMap<>();
     private final Map<Long, Request> beforeHandshake = new LinkedHashMap<>();
+    private final Dialer.Known known;
+
+    /** Null in plaintext. */
+    private final @Nullable ClientPortTls tls;
+
+    /** Null until the lookup has ended. */
+    private @Nullable InetAddress ip;
+
+    private boolean usesLastKnownIp;
+    private boolean wasActive;
+
+    /** Sends the rest of the Hello whose header has been sent; null if there is none. */
+    private @Nullable Runnable restOfHello;
+
     private Response.@Nullable Welcome welcome;
     private @Nullable String renewedToken;
 
@@ -83,8 +106,11 @@ final class Connection extends FrameHandler {
             Address address,
             ClientSettings settings,
             NetworkLoop loop,
+            Dialer.Known known,
             Consumer<Address> referrals,
             Consumer<List<Address>> alternatives) {
+        this.known = known;
+        this.tls = known.dialsTls ? settings.tls() : null;
         this.alternatives = alternatives;
         this.address = address;
         this.settings = settings;
@@ -98,6 +124,14 @@ final class Connection extends FrameHandler {
 
     boolean isReady() {
         return ready;
+    }
+
+    /**
+     * Returns whether the name did not resolve, so that the host may belong to another cluster of
+     * the same name.
+     */
+    boolean usesLastKnownIp() {
+        return usesLastKnownIp;
     }
 
     /** Returns whether nothing more can be sent. Responses to commands may still arrive. */
@@ -148,15 +182,32 @@ final class Connection extends FrameHandler {
             loop.execute(
                     () -> {
                         alternatives.accept(others);
-                        connect(new InetSocketAddress(all.get(0), address.port()));
+                        connect(all.get(0));
                     });
         } catch (IOException e) {
-            loop.execute(() -> close(e.toString()));
+            loop.execute(
+                    () -> {
+                        connectToLastKnownIp();
+                        if (ip == null) {
+                            close(e.toString());
+                        }
+                    });
         }
     }
 
-    private void connect(InetSocketAddress resolved) {
-        ClientPortTls tls = settings.tls();
+    private void connectToLastKnownIp() {
+        if (ip == null && known.lastIp != null) {
+            usesLastKnownIp = true;
+            connect(known.lastIp);
+        }
+    }
+
+    private void connect(InetAddress found) {
+        if (ip != null) {
+            return; // the lookup was too slow
+        }
+        ip = found;
+        InetSocketAddress resolved = new InetSocketAddress(found, address.port());
         if (tls == null && !settings.plaintext() && !resolved.getAddress().isLoopbackAddress()) {
             refuse(
                     "it is not a loopback address. Set tls or, on a trusted network, client.plaintext");
@@ -214,7 +265,7 @@ final class Connection extends FrameHandler {
         if (ready) {
             renewalId = ++lastId;
             write(renewalId, new Request.Hello(MIN_VERSION, token));
-        } else if (welcome != null) {
+        } else if (welcome != null || restOfHello != null) {
             close("the token was renewed during the handshake");
         }
     }
@@ -260,6 +311,24 @@ final class Connection extends FrameHandler {
         return HEADROOM_BYTES + (ready ? MAX_RESPONSE_BYTES : 0);
     }
 
+    /**
+     * The host speaks first, but the proxy of a service mesh waits for the client's first bytes.
+     * The token must wait until the host is verified, and the unsent, random ID keeps the checksum
+     * from revealing anything of it.
+     */
+    @Override
+    public void channelActive(ChannelHandlerContext context) {
+        wasActive = true;
+        if (tls == null && !known.isOlder && !closed) {
+            restOfHello = writeHeader(RANDOM.nextLong(), hello(settings.hello().version()));
+        }
+    }
+
+    private Request.Hello hello(int version) {
+        return new Request.Hello(
+                version, renewedToken == null ? settings.hello().token() : renewedToken);
+    }
+
     @Override
     public void channelRead(ChannelHandlerContext context, Object bytes) throws Exception {
         int size = ((ByteBuf) bytes).readableBytes();
@@ -286,7 +355,7 @@ final class Connection extends FrameHandler {
             if (request != null) {
                 request.handler.accept(response);
                 disconnectIfFinished();
-            } else if (response instanceof Response.View view) {
+            } else if (response instanceof Response.View view && !usesLastKnownIp) {
                 view.members().forEach(referrals);
             } else if (id == 0 && response instanceof Response.Failure closing) {
                 fail(closing.cause()); // the host has answered every request that it accepted
@@ -299,6 +368,9 @@ final class Connection extends FrameHandler {
             refuse("it sent no handshake");
         } else {
             ready = true;
+            if (ip != null) {
+                known.connected(ip, tls != null);
+            }
             beforeHandshake.forEach(this::write);
             beforeHandshake.clear();
         }
@@ -331,17 +403,22 @@ final class Connection extends FrameHandler {
                             + " nor "
                             + address.host()
                             + ". Add either as a subject alternative name");
+        } else if (restOfHello != null && host.maxVersion() < settings.hello().version()) {
+            known.isOlder = true;
+            close("the host needs an older version of the handshake");
         } else {
             welcome = host;
             int version = Math.min(settings.hello().version(), host.maxVersion());
             useVersion(version);
-            String token = renewedToken == null ? settings.hello().token() : renewedToken;
-            write(0, new Request.Hello(version, token));
+            if (restOfHello == null) {
+                write(0, hello(version));
+            } else {
+                restOfHello.run();
+            }
         }
     }
 
     private boolean isCertified(Response.Welcome host) throws IOException {
-        ClientPortTls tls = settings.tls();
         if (tls == null) {
             return true;
         }
@@ -359,6 +436,9 @@ final class Connection extends FrameHandler {
             recentBytes /= 2;
         }
         unusedMillis = pending.isEmpty() ? unusedMillis + elapsedMillis : 0;
+        if (silentMillis >= LOOKUP_MILLIS) {
+            connectToLastKnownIp();
+        }
         if (silentMillis >= SILENCE_MILLIS) {
             closeAsSilent();
         } else if (unusedMillis >= UNUSED_MILLIS) {
@@ -371,9 +451,10 @@ final class Connection extends FrameHandler {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        if (!ready && cause.getCause() instanceof SSLException tls) {
-            String reason = String.valueOf(tls.getMessage());
-            String detail = tls.getCause() == null ? null : tls.getCause().getMessage();
+        boolean mustUseTls = !settings.plaintext(); // otherwise the host may not have TLS yet
+        if (!ready && mustUseTls && cause.getCause() instanceof SSLException failure) {
+            String reason = String.valueOf(failure.getMessage());
+            String detail = failure.getCause() == null ? null : failure.getCause().getMessage();
             refuse(
                     "the TLS handshake failed: "
                             + reason
@@ -381,14 +462,14 @@ final class Connection extends FrameHandler {
                             + ". Check the certificates and trusted CAs of both ends, and that"
                             + " this is a client port, not a peer port");
         } else {
-            close(cause.toString());
+            close(welcome == null ? cause + CHECK_PORT : cause.toString());
         }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) throws Exception {
         super.channelInactive(context);
-        close("the host closed it");
+        close(welcome == null ? "the host closed it" + CHECK_PORT : "the host closed it");
     }
 
     private void refuse(String reason) {
@@ -407,9 +488,7 @@ final class Connection extends FrameHandler {
         if (ready) {
             fail(failure(reason), request -> !request.unrepeatable);
         } else {
-            close(
-                    reason
-                            + ". Check that this is a client port, and that both ends or neither use TLS");
+            close(reason + CHECK_PORT);
         }
     }
 
@@ -431,6 +510,9 @@ final class Connection extends FrameHandler {
     private void fail(RaftException cause, Predicate<Pending> affected) {
         if (isFinished()) {
             return;
+        }
+        if (!closed && wasActive && welcome == null) {
+            known.closedBeforeWelcome(tls != null);
         }
         closed = true;
         ClientRuntime.LOG.debug("{}", LogText.reason(cause));

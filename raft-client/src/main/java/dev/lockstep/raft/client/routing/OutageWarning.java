@@ -1,5 +1,6 @@
 package dev.lockstep.raft.client.routing;
 
+import java.security.Security;
 import java.util.function.Supplier;
 
 /**
@@ -28,8 +29,22 @@ final class OutageWarning {
             if (dueMillis <= 0) {
                 dueMillis = REPEAT_MILLIS;
                 ClientRuntime.LOG.warn(
-                        "Cannot reach group {}; retrying: {}", group, diagnosis.get());
+                        "Cannot reach group {}; retrying: {}{}",
+                        group,
+                        diagnosis.get(),
+                        dnsAdvice());
             }
         }
+    }
+
+    private static String dnsAdvice() {
+        boolean isSet =
+                Security.getProperty("networkaddress.cache.ttl") != null
+                        || System.getProperty("sun.net.inetaddr.ttl") != null;
+        return isSet
+                ? ""
+                : ". If hosts have moved to other IP addresses, the JVM dials the old ones for up to"
+                        + " 30 s. Set its security property networkaddress.cache.ttl, or"
+                        + " -Dsun.net.inetaddr.ttl, to 1";
     }
 }

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * Otherwise all known hosts are, and the best wins: the leader of the latest term, else a follower
  * (which forwards), else a leaderless replica (which serves local reads). A client that has had to
  * settle for a follower probes the others only now and then, so that it holds one connection, not
- * one per host. Runs on the event loop.
+ * one per host. An address that may be a load balancer's is dialled again while it offers no
+ * leader. Runs on the event loop.
  */
 final class Router {
     private static final long MIN_PROBE_MILLIS = 20;
@@ -51,6 +52,7 @@ final class Router {
     private @Nullable Connection target;
     private long intervalMillis = MIN_PROBE_MILLIS;
     private long waitMillis;
+    private long leaderlessMillis;
 
     /** The time for which a follower that works is the only host to be probed. */
     private long pauseMillis;
@@ -147,6 +149,8 @@ final class Router {
     void tick(long elapsedMillis) {
         waitMillis -= elapsedMillis;
         pauseMillis -= elapsedMillis;
+        leaderlessMillis =
+                target != null && isCurrent(target) ? 0 : leaderlessMillis + elapsedMillis;
         if (waitMillis > 0) {
             return;
         }
@@ -196,7 +200,22 @@ final class Router {
             all.add(current.address());
         }
         List.copyOf(all).forEach(name -> all.addAll(client.alternatives(name)));
+        for (Address address : List.copyOf(all)) {
+            Address again =
+                    mayBeBalancer(address)
+                            ? client.redial(address.firstDial(), leaderlessMillis)
+                            : null;
+            if (again != null) {
+                all.add(again);
+            }
+        }
         return all;
+    }
+
+    /** An address is one host's if the hosts advertise it beside others. */
+    private boolean mayBeBalancer(Address address) {
+        return (members.size() < 2 || !members.contains(address.firstDial()))
+                && !isRefusal(problems.get(address));
     }
 
     void probe(Address address) {
@@ -222,6 +241,17 @@ final class Router {
     }
 
     private void described(Connection connection, Response.View view) {
+        if (connection.usesLastKnownIp() && (!history.isKnown() || history.differsFrom(view))) {
+            unusable(
+                    connection,
+                    new NotDone(
+                            NotDone.Reason.NO_LEADER,
+                            "the host name of "
+                                    + connection.address()
+                                    + " cannot be resolved, and the host at its last IP address is"
+                                    + " not known to have this group's history"));
+            return;
+        }
         for (Address member : view.members()) {
             if (members.add(member) && view.state() != Response.View.LEADER) {
                 probe(member);

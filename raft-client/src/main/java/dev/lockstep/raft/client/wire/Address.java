@@ -12,13 +12,23 @@ import org.jspecify.annotations.Nullable;
  * A host name or IP address, and a port.
  *
  * @param ip one of the name's IP addresses, or null if the name is to be looked up
+ * @param dial distinguishes further connections to the address, which a load balancer may send to
+ *     other hosts. It is 0 for the first, and never on the wire
  */
-public record Address(String host, int port, @Nullable InetAddress ip) {
+public record Address(String host, int port, @Nullable InetAddress ip, long dial) {
     private static final Pattern FORMAT =
             Pattern.compile("(\\[[^\\]\\s]+]|[^\\s:=,/\\[\\]]+):\\d{1,5}");
 
     public Address(String host, int port) {
         this(host, port, null);
+    }
+
+    public Address(String host, int port, @Nullable InetAddress ip) {
+        this(host, port, ip, 0);
+    }
+
+    public Address firstDial() {
+        return dial == 0 ? this : new Address(host, port, ip);
     }
 
     /** Parses {@code host:port}, with an IPv6 address in brackets. The port may be 0. */

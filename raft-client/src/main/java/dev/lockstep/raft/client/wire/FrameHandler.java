@@ -2,6 +2,7 @@ package dev.lockstep.raft.client.wire;
 
 import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
@@ -187,13 +188,37 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
             long needed = out.writerIndex() + body.dataBytes() + MIN_BATCH_BYTES;
             out.capacity(Math.max(out.capacity(), Math.toIntExact(needed)));
         }
+        appendFrame(out, id, body);
+        if (out.readableBytes() >= BATCH_BYTES) {
+            flush();
+        }
+    }
+
+    private void appendFrame(ByteBuf out, long id, Body body) {
         int start = out.writerIndex();
         body.writeTo(out.writeZero(HEADER_BYTES).writeLong(id));
         int length = out.writerIndex() - start - HEADER_BYTES;
         int checksum = checksum(out, start + HEADER_BYTES, length, framesWritten++);
         out.setInt(start, length).setInt(start + Integer.BYTES, checksum);
-        if (out.readableBytes() >= BATCH_BYTES) {
-            flush();
+    }
+
+    /**
+     * Sends only the length and the checksum of the first frame, and returns the action that sends
+     * the rest.
+     */
+    protected final Runnable writeHeader(long id, Body body) {
+        ByteBuf frame = HeapAllocator.INSTANCE.buffer(MIN_BATCH_BYTES);
+        appendFrame(frame, id, body);
+        byte[] bytes = ByteBufUtil.getBytes(frame);
+        frame.release();
+        sendPart(bytes, 0, HEADER_BYTES);
+        return () -> sendPart(bytes, HEADER_BYTES, bytes.length);
+    }
+
+    private void sendPart(byte[] frame, int from, int to) {
+        if (queue != null) {
+            ByteBuf part = HeapAllocator.INSTANCE.buffer(to - from);
+            queue.add(part.writeBytes(frame, from, to - from), defaultMeter);
         }
     }
 

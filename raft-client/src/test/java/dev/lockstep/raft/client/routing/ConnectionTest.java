@@ -31,7 +31,8 @@ class ConnectionTest {
                     new Request.Hello(2, ""),
                     Duration.ofMinutes(1));
 
-    private final Connection connection = new Connection(null, SETTINGS, null, null, null);
+    private final Connection connection =
+            new Connection(null, SETTINGS, null, new Dialer.Known(), null, null);
     private final EmbeddedChannel channel = new EmbeddedChannel(connection);
     private final List<Response> responses = new ArrayList<>();
 

@@ -11,8 +11,9 @@ import org.junit.jupiter.api.Test;
 
 class ProposalOrderTest {
     private final ProposalOrder order = new ProposalOrder();
-    private final Connection one = new Connection(null, null, null, null, null);
-    private final Connection other = new Connection(null, null, null, null, null);
+    private final Connection one = new Connection(null, null, null, new Dialer.Known(), null, null);
+    private final Connection other =
+            new Connection(null, null, null, new Dialer.Known(), null, null);
 
     private Call send(long position) {
         Call call = new Call(new Request.Propose("g", 0, Payload.EMPTY), response -> {});

@@ -1,0 +1,63 @@
+package dev.lockstep.raft.client.routing;
+
+import dev.lockstep.raft.client.wire.Address;
+import java.net.InetAddress;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Remembers from earlier connections how to dial an address. Confined to the event loop. */
+final class Dialer {
+    /** Hosts come and go in the life of a client. */
+    private static final int MAX_ADDRESSES = 1024;
+
+    private final ClientSettings settings;
+    private final Map<Address, Known> known = new LinkedHashMap<>();
+
+    /** What the client has learned of one address. */
+    static final class Known {
+        /** Where the last handshake succeeded. */
+        @Nullable InetAddress lastIp;
+
+        /** Whether a host there speaks only an older version than an early header assumes. */
+        boolean isOlder;
+
+        boolean dialsTls;
+
+        /** Whether the client may still use plaintext there although it has TLS. */
+        private boolean mayUsePlaintext;
+
+        void connected(InetAddress ip, boolean withTls) {
+            lastIp = ip;
+            if (withTls) {
+                dialsTls = true;
+                mayUsePlaintext = false; // never falls back
+            }
+        }
+
+        /** During a migration, the host may have reached the step that refuses plaintext. */
+        void closedBeforeWelcome(boolean withTls) {
+            if (mayUsePlaintext) {
+                dialsTls = !withTls;
+            }
+        }
+    }
+
+    Dialer(ClientSettings settings) {
+        this.settings = settings;
+    }
+
+    Known about(Address address) {
+        Known facts = known.remove(address.firstDial());
+        if (facts == null) {
+            facts = new Known();
+            facts.mayUsePlaintext = settings.tls() != null && settings.plaintext();
+            facts.dialsTls = settings.tls() != null && !settings.plaintext();
+        }
+        known.put(address.firstDial(), facts);
+        if (known.size() > MAX_ADDRESSES) {
+            known.remove(known.keySet().iterator().next());
+        }
+        return facts;
+    }
+}
