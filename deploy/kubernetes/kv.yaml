@@ -4,13 +4,15 @@ apiVersion: v1
 kind: Service
 metadata:
   name: kv-peers
+  annotations: # a service mesh must not try to detect the protocol
+    config.linkerd.io/opaque-ports: "7100"
 spec:
   clusterIP: None
   publishNotReadyAddresses: true # nodes must find each other before they are ready
   selector:
     app.kubernetes.io/name: lockstep-kv
   ports:
-    - {name: raft, port: 7100, targetPort: raft}
+    - {name: raft, port: 7100, targetPort: raft, appProtocol: tcp}
     - {name: admin, port: 8080, targetPort: admin}
 ---
 # For clients. Every ready node serves reads and writes.

@@ -52,6 +52,7 @@ witness: # the pod NAME-witness-0, in a StatefulSet of its own
 tls: # between nodes; either source turns it on
   existingSecret: "" # ca.crt, tls.key, and a tls.crt with the name DNS:NODE for every node
   perNode: false # the Secret has NODE.crt and NODE.key instead
+  migration: "" # dial-plaintext, then dial-tls: the two upgrades that turn TLS on in a running cluster
   certManager:
     issuerRef: {} # name, kind and group
     duration: 2160h

@@ -23,8 +23,12 @@
               "and then list it in removedMembers. Without shards, `lockstep members remove %s --all-groups` suffices.") . .) }}
       {{- end }}
     {{- end }}
-    {{- if ne (empty $env.LOCKSTEP_TLS_CERTIFICATE) (empty (include "lockstep.tlsSecret" $)) }}
-      {{- fail (cat "Nodes with and without TLS refuse each other." (include "lockstep.stopFirst" $)) }}
+    {{- $steps := dict "none" 0 "dial-plaintext" 1 "dial-tls" 2 "tls" 3 }}
+    {{- $from := $env.LOCKSTEP_TLS_MIGRATION | default (empty $env.LOCKSTEP_TLS_CERTIFICATE | ternary "none" "tls") }}
+    {{- $to := $v.tls.migration | default (include "lockstep.tlsSecret" $ | empty | ternary "none" "tls") }}
+    {{- if not (has (sub (get $steps $to) (get $steps $from) | int) (list -1 0 1)) }}
+      {{- fail (cat "Nodes with and without TLS refuse each other. Upgrade with tls.migration=dial-plaintext, then"
+            "with dial-tls, and then without it, and let each rollout finish. Or:" (include "lockstep.stopFirst" $)) }}
     {{- end }}
   {{- end }}
   {{- if and $installed.nodes (not $installed.restoring) }}

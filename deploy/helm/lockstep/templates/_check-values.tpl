@@ -25,8 +25,11 @@
   {{- fail "tls.certManager.issuerRef needs a name, and excludes tls.existingSecret and tls.perNode." }}
 {{- else if and $v.tls.perNode (not $v.tls.existingSecret) }}
   {{- fail "tls.perNode needs tls.existingSecret." }}
+{{- else if and $v.tls.migration (not (include "lockstep.tlsSecret" .)) }}
+  {{- fail "tls.migration needs tls.existingSecret or tls.certManager.issuerRef." }}
 {{- end }}
-{{- if not (or (include "lockstep.tlsSecret" .) $v.networkPolicy.enabled $v.networkPolicy.allowOpenPeerPort) }}
+{{- $requiresTls := and (include "lockstep.tlsSecret" .) (not $v.tls.migration) }}
+{{- if not (or $requiresTls $v.networkPolicy.enabled $v.networkPolicy.allowOpenPeerPort) }}
   {{- fail (cat "Without TLS and the network policy, any pod can impersonate a node. Enable either, or set"
         "networkPolicy.allowOpenPeerPort=true if something else protects port 7100.") }}
 {{- end }}
@@ -70,7 +73,7 @@
   {{- if eq .name "JAVA_TOOL_OPTIONS" }}{{ fail "env cannot set JAVA_TOOL_OPTIONS. Use javaOptions." }}{{ end }}
 {{- end }}
 {{- $managed := print "^(node|cluster|peers|founders|witnesses|data|storagedirectory|backup(directory|interval|keep)"
-      "|(transport)?plaintext|transportbindaddress|(redis)?tls(certificate|key|trusted)|(redis|http)port"
+      "|(transport)?plaintext|transportbindaddress|(redis)?tls(certificate|key|trusted)|tlsmigration|(redis|http)port"
       "|requirepass(file)?|admin(listen|advertise|token|tokenfile)"
       (and (include "lockstep.shardsPort" .) "|clientserver(listen|advertise)") ")$" }}
 {{- range include "lockstep.ownKeys" . | splitList "," }}

@@ -58,7 +58,12 @@
   value: /etc/lockstep-tls/{{ $file }}.key
 - name: LOCKSTEP_TLS_TRUSTED
   value: /etc/lockstep-tls/ca.crt
-{{- else }}
+{{- end }}
+{{- with $v.tls.migration }}
+- name: LOCKSTEP_TLS_MIGRATION
+  value: {{ . }}
+{{- end }}
+{{- if or $v.tls.migration (not .secrets.tls) }}
 - name: LOCKSTEP_{{ if ne $v.application "kv" }}TRANSPORT_{{ end }}PLAINTEXT # relies on the NetworkPolicy
   value: "true"
 {{- end }}
@@ -67,7 +72,9 @@
   value: 0.0.0.0:{{ . }}
 - name: LOCKSTEP_CLIENT_SERVER_ADVERTISE
   value: $(LOCKSTEP_NODE).{{ $.name }}-peers:{{ . }}
-{{- if not (or $.secrets.tls (regexMatch "(?i)client.?(server.?)?(tls|plaintext)" (include "lockstep.ownKeys" $))) }}
+{{- /* During a migration, a port that has had TLS stays closed unless config allows plaintext. */}}
+{{- if not (or (and $.secrets.tls (not $v.tls.migration))
+      (regexMatch "(?i)client.?(server.?)?(tls|plaintext)" (include "lockstep.ownKeys" $))) }}
 - name: LOCKSTEP_CLIENT_SERVER_PLAINTEXT # relies on the NetworkPolicy
   value: "true"
 - name: LOCKSTEP_CLIENT_PLAINTEXT

@@ -35,6 +35,7 @@ final class ClientConfig {
         if (!tls.byKey().isEmpty()) {
             builder.tls(tls(tls, "client-server"));
         }
+        Optional.ofNullable(TransportConfig.migration(settings)).ifPresent(builder::tlsMigration);
         return Optional.of(builder.keepAuthorizer().keepTls());
     }
 
@@ -48,6 +49,7 @@ final class ClientConfig {
                         Keys.CLIENT,
                         settings.require("cluster")
                                 .as(value -> RaftClient.builder().cluster(text(value))));
+        Optional.ofNullable(TransportConfig.migration(settings)).ifPresent(builder::tlsMigration);
         Settings tls = under(settings, "client.tls.", "tls.");
         if (tls.byKey().keySet().equals(Set.of("tls.trusted"))) {
             return builder.tls(tls.require("tls.trusted").<Path>as(Values::path));

@@ -32,7 +32,7 @@ final class ConfiguredGuards implements HostExtension {
             NodeId node, Peers peers, Transport transport, List<HostExtension> extensions) {
         if (transport instanceof NettyTransport netty) {
             checkTransport(netty);
-            if (netty.tlsOptions().isEmpty()
+            if ((netty.tlsOptions().isEmpty() || netty.tlsMigration().isPresent())
                     && !config.settings().get(TransportConfig.PLAINTEXT, Values::bool, false)) {
                 TransportConfig.requireLoopback(
                         ownAddress(node, peers), netty.options().bindAddress());
@@ -52,6 +52,11 @@ final class ConfiguredGuards implements HostExtension {
     private void checkTransport(NettyTransport transport) {
         TlsOptions tls = config.tls().orElse(null);
         if (tls != null && transport.tlsOptions().filter(own -> own.isAsStrictAs(tls)).isEmpty()) {
+            throw dropped("tls.*");
+        }
+        if (tls != null
+                && transport.tlsMigration().isPresent()
+                && !config.settings().get(TransportConfig.PLAINTEXT, Values::bool, false)) {
             throw dropped("tls.*");
         }
         NettyOptions configured = config.transportOptions();

@@ -152,6 +152,7 @@ final class Keys {
                     "transport.min-backoff",
                     "transport.max-backoff",
                     "transport.plaintext",
+                    "tls-migration",
                     "backup.directory",
                     "client-server.token",
                     "client-server.previous-token",

@@ -3,6 +3,7 @@ package dev.lockstep.raft.config;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.NettyTransport;
+import dev.lockstep.raft.transport.netty.TlsMigration;
 import dev.lockstep.raft.transport.netty.TlsOptions;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -15,13 +16,22 @@ import org.jspecify.annotations.Nullable;
  * The {@code transport.*} and {@code tls.*} settings.
  *
  * @param tls null for plaintext
+ * @param migration null unless the peer port accepts both protocols
  */
-record TransportConfig(NettyOptions options, @Nullable TlsOptions tls) {
+record TransportConfig(
+        NettyOptions options, @Nullable TlsOptions tls, @Nullable TlsMigration migration) {
+    static final String MIGRATION = "tls-migration";
     static final String PLAINTEXT = "transport.plaintext";
     private static final String KEY_STORE = "tls.key-store";
     private static final String TRUST_STORE = "tls.trust-store";
 
     static TransportConfig read(Settings settings, List<PeerAddress> peers) {
+        TransportConfig config = readPeerPort(settings, peers);
+        checkMigration(settings, config);
+        return config;
+    }
+
+    private static TransportConfig readPeerPort(Settings settings, List<PeerAddress> peers) {
         NettyOptions defaults = NettyOptions.defaults();
         Duration min =
                 settings.get("transport.min-backoff", Values::duration, defaults.minBackoff());
@@ -32,6 +42,7 @@ record TransportConfig(NettyOptions options, @Nullable TlsOptions tls) {
         NettyOptions options = settings.validate(builder::build);
 
         boolean plaintext = settings.get(PLAINTEXT, Values::bool, false);
+        TlsMigration migration = migration(settings);
         String tlsKey =
                 settings.byKey().keySet().stream()
                         .filter(key -> key.startsWith("tls."))
@@ -41,12 +52,46 @@ record TransportConfig(NettyOptions options, @Nullable TlsOptions tls) {
             if (!plaintext) {
                 requireLoopback(peers, options.bindAddress());
             }
-            return new TransportConfig(options, null);
+            return new TransportConfig(options, null, null);
         }
-        if (plaintext) {
+        if (plaintext && migration == null) {
             throw conflict(settings, PLAINTEXT, tlsKey);
         }
-        return new TransportConfig(options, settings.apply(Keys.TLS, credentials(settings)));
+        TlsOptions tls = settings.apply(Keys.TLS, credentials(settings));
+        return new TransportConfig(options, tls, plaintext ? migration : null);
+    }
+
+    /** Returns the step, which applies to each port or client with both TLS and plaintext. */
+    static @Nullable TlsMigration migration(Settings settings) {
+        return settings.has(MIGRATION)
+                ? settings.require(MIGRATION).as(TransportConfig::step)
+                : null;
+    }
+
+    private static TlsMigration step(Object value) {
+        return switch (Values.text(value)) {
+            case "dial-plaintext" -> TlsMigration.DIAL_PLAINTEXT;
+            case "dial-tls" -> TlsMigration.DIAL_TLS;
+            default -> throw new IllegalArgumentException("use dial-plaintext or dial-tls");
+        };
+    }
+
+    /**
+     * Refuses a step that no port takes. The host would refuse its peers or clients that have not
+     * taken it yet.
+     */
+    private static void checkMigration(Settings settings, TransportConfig peers) {
+        boolean clientPortAcceptsBoth =
+                settings.get("client-server.plaintext", Values::bool, false)
+                        && settings.byKey().keySet().stream()
+                                .anyMatch(key -> key.startsWith("client-server.tls."));
+        if (settings.has(MIGRATION) && peers.migration() == null && !clientPortAcceptsBoth) {
+            throw new IllegalArgumentException(
+                    settings.require(MIGRATION)
+                            + " applies to a port that has both TLS files and plaintext, but none has."
+                            + " Set tls.* and transport.plaintext=true for the peer port, or"
+                            + " client-server.tls.* and client-server.plaintext=true for the client port");
+        }
     }
 
     /**
@@ -63,7 +108,12 @@ record TransportConfig(NettyOptions options, @Nullable TlsOptions tls) {
     }
 
     NettyTransport create() {
-        return tls == null ? NettyTransport.plaintext(options) : NettyTransport.tls(tls, options);
+        if (tls == null) {
+            return NettyTransport.plaintext(options);
+        }
+        return migration == null
+                ? NettyTransport.tls(tls, options)
+                : NettyTransport.migrating(tls, options, migration);
     }
 
     static TlsOptions credentials(Settings settings) {

@@ -141,7 +141,8 @@ final class ShardsConfiguration {
         ConfigLoader loader =
                 settings.addTo(HostConfig.loader()).map(Map.of("client.seeds", server.address()));
         Binder binder = Binder.get(environment);
-        if (!settings.has("client.plaintext") && !settings.hasTls("client")) {
+        if (!settings.has("client.plaintext")
+                && (!settings.hasTls("client") || settings.has("tls-migration"))) {
             binder.bind("lockstep.client-server.plaintext", Boolean.class)
                     .ifBound(plaintext -> loader.map(Map.of("client.plaintext", plaintext)));
         }

@@ -11,25 +11,9 @@ import dev.lockstep.raft.shards.ShardClient;
 import dev.lockstep.raft.shards.Shards;
 import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.transport.netty.TlsOptions;
-import java.math.BigInteger;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.KeyPair;
-import java.security.KeyPairGenerator;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.Base64;
-import java.util.Date;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import org.bouncycastle.asn1.x500.X500Name;
-import org.bouncycastle.asn1.x509.BasicConstraints;
-import org.bouncycastle.asn1.x509.Extension;
-import org.bouncycastle.asn1.x509.GeneralName;
-import org.bouncycastle.asn1.x509.GeneralNames;
-import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
-import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -41,8 +25,8 @@ import org.springframework.context.ApplicationContext;
 /** Runs shards with mutual TLS on the peer ports and, with another CA, on the client ports. */
 @Tag("slow")
 class ShardsTlsTest {
+    private TestKeys keys;
     @TempDir Path directory;
-    private final Map<String, KeyPair> keys = new HashMap<>();
     private final HeldPorts ports = new HeldPorts();
     private Path peerCa;
     private Path clientCa;
@@ -138,39 +122,8 @@ class ShardsTlsTest {
         };
     }
 
-    /** Writes a certificate, with its key unless it is a CA's. */
     private Path issue(String name, String issuer) throws Exception {
-        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
-        generator.initialize(256);
-        KeyPair pair = generator.generateKeyPair();
-        keys.put(name, pair);
-        boolean ca = name.equals(issuer);
-        Instant now = Instant.now();
-        byte[] certificate =
-                new JcaX509v3CertificateBuilder(
-                                new X500Name("CN=" + issuer),
-                                BigInteger.valueOf(keys.size()),
-                                Date.from(now.minusSeconds(60)),
-                                Date.from(now.plus(Duration.ofDays(90))),
-                                new X500Name("CN=" + name),
-                                pair.getPublic())
-                        .addExtension(Extension.basicConstraints, true, new BasicConstraints(ca))
-                        .addExtension(
-                                Extension.subjectAlternativeName,
-                                false,
-                                new GeneralNames(new GeneralName(GeneralName.dNSName, name)))
-                        .build(
-                                new JcaContentSignerBuilder("SHA256withECDSA")
-                                        .build(keys.get(issuer).getPrivate()))
-                        .getEncoded();
-        return Files.writeString(
-                directory.resolve(name + ".pem"),
-                pem("CERTIFICATE", certificate)
-                        + (ca ? "" : pem("PRIVATE KEY", pair.getPrivate().getEncoded())));
-    }
-
-    private static String pem(String label, byte[] der) {
-        return "-----BEGIN %s-----\n%s\n-----END %s-----\n"
-                .formatted(label, Base64.getMimeEncoder().encodeToString(der), label);
+        keys = keys == null ? new TestKeys(directory) : keys;
+        return keys.issue(name, issuer);
     }
 }
