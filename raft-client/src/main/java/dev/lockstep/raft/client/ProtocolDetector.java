@@ -15,9 +15,10 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     private static final int TLS_HANDSHAKE = 22;
 
     /**
-     * A plaintext client before 0.9 sends nothing. A TLS client that is later than this redials.
+     * A plaintext client before 0.9 sends nothing, and waits 5 s to be greeted. A TLS client that
+     * is later than this redials, but one before 0.9 fails its calls.
      */
-    private static final long WAIT_MILLIS = 500;
+    private static final long WAIT_MILLIS = 2000;
 
     private final Supplier<SslHandler> tls;
     private boolean isDecided;

@@ -173,7 +173,8 @@ public final class RaftClient implements AutoCloseable {
          * Sets the step of a migration to TLS, which permits both {@code tls} and {@link
          * #plaintext}. It has no effect on a client with only one of them. With {@link
          * TlsMigration#DIAL_PLAINTEXT}, the client uses TLS for an address once a host there
-         * refuses plaintext, so it needs no further restart. It never falls back from TLS.
+         * refuses plaintext, so it needs no further restart. Once TLS has worked at an address, the
+         * client never uses plaintext there again.
          *
          * @since 0.9
          */

@@ -15,6 +15,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
+import io.netty.handler.ssl.NotSslRecordException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -134,6 +135,11 @@ final class Connection extends FrameHandler {
         return usesLastKnownIp;
     }
 
+    /** Records that the host has a history that the client knows, and so is of its cluster. */
+    void recognized() {
+        usesLastKnownIp = false;
+    }
+
     /** Returns whether nothing more can be sent. Responses to commands may still arrive. */
     boolean isClosed() {
         return closed;
@@ -183,6 +189,7 @@ final class Connection extends FrameHandler {
                     () -> {
                         alternatives.accept(others);
                         connect(all.get(0));
+                        usesLastKnownIp &= !all.contains(ip);
                     });
         } catch (IOException e) {
             loop.execute(
@@ -452,7 +459,13 @@ final class Connection extends FrameHandler {
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         boolean mustUseTls = !settings.plaintext(); // otherwise the host may not have TLS yet
-        if (!ready && mustUseTls && cause.getCause() instanceof SSLException failure) {
+        // A port that accepts both protocols greets a slow client in plaintext.
+        boolean mayBeLate =
+                cause.getCause() instanceof NotSslRecordException && !known.isLastAttempt();
+        if (!ready
+                && mustUseTls
+                && !mayBeLate
+                && cause.getCause() instanceof SSLException failure) {
             String reason = String.valueOf(failure.getMessage());
             String detail = failure.getCause() == null ? null : failure.getCause().getMessage();
             refuse(

@@ -11,6 +11,9 @@ final class Dialer {
     /** Hosts come and go in the life of a client. */
     private static final int MAX_ADDRESSES = 1024;
 
+    /** Fewer failed greetings in a row may be due to a restart, a balancer or a delay. */
+    private static final int ATTEMPTS = 3;
+
     private final ClientSettings settings;
     private final Map<Address, Known> known = new LinkedHashMap<>();
 
@@ -25,10 +28,13 @@ final class Dialer {
         boolean dialsTls;
 
         /** Whether the client may still use plaintext there although it has TLS. */
-        private boolean mayUsePlaintext;
+        boolean mayUsePlaintext;
+
+        private int failedGreetings;
 
         void connected(InetAddress ip, boolean withTls) {
             lastIp = ip;
+            failedGreetings = 0;
             if (withTls) {
                 dialsTls = true;
                 mayUsePlaintext = false; // never falls back
@@ -37,9 +43,14 @@ final class Dialer {
 
         /** During a migration, the host may have reached the step that refuses plaintext. */
         void closedBeforeWelcome(boolean withTls) {
-            if (mayUsePlaintext) {
+            if (withTls == dialsTls && ++failedGreetings >= ATTEMPTS && mayUsePlaintext) {
                 dialsTls = !withTls;
+                failedGreetings = 0;
             }
+        }
+
+        boolean isLastAttempt() {
+            return failedGreetings + 1 >= ATTEMPTS;
         }
     }
 

@@ -74,7 +74,7 @@ final class GroupCalls implements Router.Listener {
         readWindow = new CallWindow(client.settings().timeout(), System.nanoTime());
         urgentRoute = new UrgentRoute(client);
         router = new Router(group, client, this);
-        outage = new OutageWarning(group, router::diagnosis);
+        outage = new OutageWarning(group, router::warning);
     }
 
     Reachability.@Nullable Problem problem() {

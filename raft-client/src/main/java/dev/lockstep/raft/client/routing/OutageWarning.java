@@ -29,15 +29,13 @@ final class OutageWarning {
             if (dueMillis <= 0) {
                 dueMillis = REPEAT_MILLIS;
                 ClientRuntime.LOG.warn(
-                        "Cannot reach group {}; retrying: {}{}",
-                        group,
-                        diagnosis.get(),
-                        dnsAdvice());
+                        "Cannot reach group {}; retrying: {}", group, diagnosis.get());
             }
         }
     }
 
-    private static String dnsAdvice() {
+    /** Returns a sentence to append to a diagnosis, unless the JVM's DNS cache is configured. */
+    static String dnsAdvice() {
         boolean isSet =
                 Security.getProperty("networkaddress.cache.ttl") != null
                         || System.getProperty("sun.net.inetaddr.ttl") != null;

@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.runtime.request.Reachability;
+import io.netty.util.NetUtil;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -106,6 +107,17 @@ final class Router {
                 && notDone.reason() == NotDone.Reason.CLOSED;
     }
 
+    /** Adds to {@link #diagnosis} the advice that belongs only in the log. */
+    String warning() {
+        boolean dialsNames =
+                candidates().stream()
+                        .anyMatch(
+                                each ->
+                                        NetUtil.createByteArrayFromIpAddressString(each.host())
+                                                == null);
+        return diagnosis() + (dialsNames && !isGroupMissing() ? OutageWarning.dnsAdvice() : "");
+    }
+
     /** Explains why requests get no response. */
     String diagnosis() {
         Connection current = target();
@@ -200,9 +212,10 @@ final class Router {
             all.add(current.address());
         }
         List.copyOf(all).forEach(name -> all.addAll(client.alternatives(name)));
+        Set<Address> advertised = client.knownHosts();
         for (Address address : List.copyOf(all)) {
             Address again =
-                    mayBeBalancer(address)
+                    mayBeBalancer(address, advertised)
                             ? client.redial(address.firstDial(), leaderlessMillis)
                             : null;
             if (again != null) {
@@ -213,8 +226,8 @@ final class Router {
     }
 
     /** An address is one host's if the hosts advertise it beside others. */
-    private boolean mayBeBalancer(Address address) {
-        return (members.size() < 2 || !members.contains(address.firstDial()))
+    private boolean mayBeBalancer(Address address, Set<Address> advertised) {
+        return (advertised.size() < 2 || !advertised.contains(address.firstDial()))
                 && !isRefusal(problems.get(address));
     }
 
@@ -251,6 +264,9 @@ final class Router {
                                     + " cannot be resolved, and the host at its last IP address is"
                                     + " not known to have this group's history"));
             return;
+        }
+        if (view.history() != null && view.history().equals(history.id())) {
+            connection.recognized();
         }
         for (Address member : view.members()) {
             if (members.add(member) && view.state() != Response.View.LEADER) {

@@ -32,9 +32,15 @@ class ConnectionTest {
                     Duration.ofMinutes(1));
 
     private final Connection connection =
-            new Connection(null, SETTINGS, null, new Dialer.Known(), null, null);
+            new Connection(null, SETTINGS, null, olderHost(), null, null);
     private final EmbeddedChannel channel = new EmbeddedChannel(connection);
     private final List<Response> responses = new ArrayList<>();
+
+    private static Dialer.Known olderHost() {
+        Dialer.Known known = new Dialer.Known();
+        known.isOlder = true;
+        return known;
+    }
 
     private static ByteBuf frame(Body content) {
         return Unpooled.buffer().writeBytes(Frames.frame(0, content));
@@ -71,6 +77,20 @@ class ConnectionTest {
         ByteBuf hello = frame(new Request.Hello(1, ""));
         assertThat(sent.readSlice(hello.readableBytes())).isEqualTo(hello);
         sent.release();
+    }
+
+    @Test
+    void earlyHeaderIsGivenUpForAnOlderHost() {
+        Dialer.Known known = new Dialer.Known();
+        Connection first = new Connection(null, SETTINGS, null, known, null, null);
+        EmbeddedChannel early = new EmbeddedChannel(first);
+
+        early.writeInbound(
+                frame(new Response.Welcome(1, 1, SETTINGS.cluster(), NodeId.of("n1"), 1 << 20)));
+
+        assertThat(first.isClosed()).isTrue();
+        assertThat(known.isOlder).isTrue();
+        early.finishAndReleaseAll();
     }
 
     @Test
