@@ -23,13 +23,7 @@
               "and then list it in removedMembers. Without shards, `lockstep members remove %s --all-groups` suffices.") . .) }}
       {{- end }}
     {{- end }}
-    {{- $steps := dict "none" 0 "dial-plaintext" 1 "dial-tls" 2 "tls" 3 }}
-    {{- $from := $env.LOCKSTEP_TLS_MIGRATION | default (empty $env.LOCKSTEP_TLS_CERTIFICATE | ternary "none" "tls") }}
-    {{- $to := $v.tls.migration | default (include "lockstep.tlsSecret" $ | empty | ternary "none" "tls") }}
-    {{- if not (has (sub (get $steps $to) (get $steps $from) | int) (list -1 0 1)) }}
-      {{- fail (cat "Nodes with and without TLS refuse each other. Upgrade with tls.migration=dial-plaintext, then"
-            "with dial-tls, and then without it, and let each rollout finish. Or:" (include "lockstep.stopFirst" $)) }}
-    {{- end }}
+    {{- include "lockstep.checkTlsStep" $ }}
   {{- end }}
   {{- if and $installed.nodes (not $installed.restoring) }}
     {{- range splitList "," $installed.nodes }}
@@ -63,6 +57,30 @@
   {{- if not (has . $allowed) }}
     {{- fail (printf (cat "These values turn off %s, which protects the installed cluster. Set it as before, or upgrade"
           "with --reset-then-reuse-values. To turn it off, list it in removedSecurity.") .) }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Nodes work together only if they are at most one step of the migration apart. An upgrade itself restarts no pod. */}}
+{{- define "lockstep.checkTlsStep" }}
+{{- $steps := dict "none" 0 "dial-plaintext" 1 "dial-tls" 2 "tls" 3 }}
+{{- $to := .Values.tls.migration | default (include "lockstep.tlsSecret" . | empty | ternary "none" "tls") }}
+{{- $environments := list (include "lockstep.installedEnv" . | fromJson) }}
+{{- range include "lockstep.nodes" . | splitList "," }}
+  {{- with lookup "v1" "Pod" $.Release.Namespace . }}{{ if not .metadata.deletionTimestamp }}
+    {{- $env := dict }}
+    {{- range .spec.containers }}{{ range .env }}{{ $_ := set $env .name .value }}{{ end }}{{ end }}
+    {{- $environments = append $environments $env }}
+  {{- end }}{{ end }}
+{{- end }}
+{{- range $environments }}
+  {{- $from := .LOCKSTEP_TLS_MIGRATION | default (empty .LOCKSTEP_TLS_CERTIFICATE | ternary "none" "tls") }}
+  {{- if not (has (sub (get $steps $to) (get $steps $from) | int) (list -1 0 1)) }}
+    {{- fail (cat "Nodes with and without TLS refuse each other. Upgrade with tls.migration=dial-plaintext, then with"
+          "dial-tls, and then without it. Run deploy/kubernetes/rollout.sh after each upgrade. Or:"
+          (include "lockstep.stopFirst" $)) }}
+  {{- else if and (eq $from "tls") (eq $to "dial-tls") (not (has "tls" (default list $.Values.removedSecurity))) }}
+    {{- fail "tls.migration opens the peer port to plaintext again. Remove it, or list tls in removedSecurity." }}
   {{- end }}
 {{- end }}
 {{- end }}
