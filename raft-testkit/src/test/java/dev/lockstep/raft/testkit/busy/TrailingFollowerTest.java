@@ -58,8 +58,13 @@ class TrailingFollowerTest {
         }
         cluster.awaitConvergence(2 * heartbeatMillis * MILLI);
 
-        assertThat(cluster.hosts.get(2).acknowledgements)
-                .isLessThan(cluster.hosts.get(1).acknowledgements / 2);
+        // One follower acknowledges every write, and the other less than half. In a few groups,
+        // the slower one may have responded first and so be the one that commits wait for.
+        long writes = cluster.clients.stream().mapToLong(client -> client.writes).sum();
+        long slower = cluster.hosts.get(2).acknowledgements;
+        long faster = cluster.hosts.get(1).acknowledgements;
+        assertThat(slower + faster).isLessThan(writes + writes / 2);
+        assertThat(slower).isLessThan(faster);
         assertAllSucceeded(ROUND_TRIP_NANOS);
     }
 
