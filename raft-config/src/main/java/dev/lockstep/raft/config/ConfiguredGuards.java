@@ -51,12 +51,12 @@ final class ConfiguredGuards implements HostExtension {
 
     private void checkTransport(NettyTransport transport) {
         TlsOptions tls = config.tls().orElse(null);
-        if (tls != null && transport.tlsOptions().filter(own -> own.isAsStrictAs(tls)).isEmpty()) {
-            throw dropped("tls.*");
-        }
+        boolean opensPort =
+                transport.tlsMigration().isPresent()
+                        && !config.settings().get(TransportConfig.PLAINTEXT, Values::bool, false);
         if (tls != null
-                && transport.tlsMigration().isPresent()
-                && !config.settings().get(TransportConfig.PLAINTEXT, Values::bool, false)) {
+                && (opensPort
+                        || transport.tlsOptions().filter(own -> own.isAsStrictAs(tls)).isEmpty())) {
             throw dropped("tls.*");
         }
         NettyOptions configured = config.transportOptions();

@@ -47,8 +47,10 @@ class ManyGroupsTest {
     /** The quiescent groups of each node. */
     private final Map<String, Set<GroupId>> quiescent = new HashMap<>();
 
-    /** The last reported leader of each group. */
+    /** The leader of each group's latest term. Hosts may report their terms out of order. */
     private final Map<GroupId, NodeId> leaders = new HashMap<>();
+
+    private final Map<GroupId, Long> terms = new HashMap<>();
 
     private final Set<NodeId> suspected = new HashSet<>();
     private volatile boolean losesResignations;
@@ -85,7 +87,12 @@ class ManyGroupsTest {
         @Override
         public void roleChanged(GroupId group, Role role, long term, @Nullable NodeId leader) {
             if (role == Role.LEADER) {
-                note(() -> leaders.put(group, NodeId.of(node)));
+                note(
+                        () -> {
+                            if (terms.merge(group, term, Math::max) == term) {
+                                leaders.put(group, NodeId.of(node));
+                            }
+                        });
             }
         }
     }

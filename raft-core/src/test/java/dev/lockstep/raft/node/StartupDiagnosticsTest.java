@@ -63,7 +63,7 @@ class StartupDiagnosticsTest {
         RaftGroup group = three.on("n1");
         String cause = "bootstrap is waiting for [n2]";
         CompletableFuture<Long> ready = group.awaitReady();
-        await().until(() -> !warnings(cause).isEmpty());
+        await().until(() -> !warnings("waits for [n2] to open the group").isEmpty());
         assertCallsName(group, cause);
         assertThatThrownBy(
                         () ->

@@ -129,6 +129,7 @@ final class EndedLockSweeper {
     }
 
     /** Waits for the first page's sweep, if it runs, because the instance may be about to exit. */
+    @SuppressWarnings("LockNotBeforeTry") // nothing runs under the lock
     void onUnlock() {
         if (sweepNanos == 0) {
             sweeping.lock();

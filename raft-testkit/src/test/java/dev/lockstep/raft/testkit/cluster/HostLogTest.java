@@ -18,10 +18,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads the log as an operator does. {@code monitoring.md} shows the same story. */
+@Isolated
 class HostLogTest {
     private static final Duration SETTLE = Duration.ofSeconds(4);
 
@@ -242,7 +244,7 @@ class HostLogTest {
             assertThat(
                             lines.stream()
                                     .filter(line -> line.contains("no quorum, because [n1, n2]"))
-                                    .map(line -> line.split(" ")[1])
+                                    .map(line -> line.split(" ", 3)[1])
                                     .mapToInt(
                                             word ->
                                                     word.startsWith("g")
