@@ -26,6 +26,7 @@ class TrailingFollowerTest {
 
     private BusyCluster cluster;
     private int coreLoops = 1;
+    private long delayNanos = 3 * MILLI;
 
     private void startUnderLoad(long heartbeatMillis, Metrics metrics) throws IOException {
         Duration heartbeat = Duration.ofMillis(heartbeatMillis);
@@ -36,6 +37,7 @@ class TrailingFollowerTest {
                         .heartbeatInterval(heartbeat)
                         .build();
         cluster = new BusyCluster(options, true, metrics, coreLoops);
+        cluster.network.slow(cluster.node(2), cluster.node(0), delayNanos);
         cluster.loadLeaders(heartbeat.toNanos());
     }
 
@@ -49,6 +51,8 @@ class TrailingFollowerTest {
     void slowerFollowerGetsFewerAppendsAndLagsBriefly(
             long heartbeatMillis, Metrics metrics, int loops) throws IOException {
         coreLoops = loops;
+        // One host's responses to a round spread over 3.5 ms. Host 2 must be later in every group.
+        delayNanos = 5 * MILLI;
         startUnderLoad(heartbeatMillis, metrics);
         for (int i = 0; i < 4; i++) {
             long committed = cluster.hosts.get(0).groups.get(0).status().commit();
@@ -58,13 +62,8 @@ class TrailingFollowerTest {
         }
         cluster.awaitConvergence(2 * heartbeatMillis * MILLI);
 
-        // One follower acknowledges every write, and the other less than half. In a few groups,
-        // the slower one may have responded first and so be the one that commits wait for.
-        long writes = cluster.clients.stream().mapToLong(client -> client.writes).sum();
-        long slower = cluster.hosts.get(2).acknowledgements;
-        long faster = cluster.hosts.get(1).acknowledgements;
-        assertThat(slower + faster).isLessThan(writes + writes / 2);
-        assertThat(slower).isLessThan(faster);
+        assertThat(cluster.hosts.get(2).acknowledgements)
+                .isLessThan(cluster.hosts.get(1).acknowledgements / 2);
         assertAllSucceeded(ROUND_TRIP_NANOS);
     }
 
