@@ -92,8 +92,7 @@ class DemoIT {
                                     assertThat(render(browser.orElseThrow(), url))
                                             .as(log())
                                             .doesNotContain("FOUNDING_WAITS", "LOOP_STALLED")
-                                            .containsPattern(
-                                                    "class=\"[^\"]*good[^\"]*\">Healthy: tolerates 1 node"));
+                                            .contains("good\"><strong>Healthy: tolerates 1 node"));
         } finally {
             demo.destroy();
             demo.waitFor();
