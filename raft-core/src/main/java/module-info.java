@@ -34,6 +34,7 @@ module dev.lockstep.raft.core {
     exports dev.lockstep.raft.runtime.health to
             dev.lockstep.raft.admin;
     exports dev.lockstep.raft.runtime.logging to
+            dev.lockstep.raft.admin,
             dev.lockstep.raft.storage,
             dev.lockstep.raft.testkit;
     exports dev.lockstep.raft.runtime.loop to

@@ -2,8 +2,8 @@ package dev.lockstep.raft.backup;
 
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.runtime.health.PermissionCheck;
-import dev.lockstep.raft.runtime.health.Phrases;
 import dev.lockstep.raft.runtime.health.VolumeProbe;
+import dev.lockstep.raft.runtime.logging.Phrases;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.admin.doctor;
 
 import dev.lockstep.raft.model.HostFinding;
-import dev.lockstep.raft.runtime.health.Phrases;
+import dev.lockstep.raft.runtime.logging.Phrases;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

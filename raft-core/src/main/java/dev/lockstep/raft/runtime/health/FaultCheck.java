@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.HostFinding.Severity;
 import dev.lockstep.raft.model.RecentError;
+import dev.lockstep.raft.runtime.logging.Phrases;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.logging.Phrases;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import java.util.ArrayList;
 import java.util.Collection;

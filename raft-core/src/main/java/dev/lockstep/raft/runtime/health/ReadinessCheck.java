@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.health;
 
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.runtime.logging.Phrases;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.health;
 
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.HostFinding.Severity;
+import dev.lockstep.raft.runtime.logging.Phrases;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.LogStore;

@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.health;
 
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.logging.Phrases;
 import dev.lockstep.raft.spi.LogStore;
 import java.io.IOException;
 import java.io.InterruptedIOException;

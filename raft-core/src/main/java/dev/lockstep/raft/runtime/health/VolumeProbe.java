@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.health;
 
+import dev.lockstep.raft.runtime.logging.Phrases;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.concurrent.Callable;

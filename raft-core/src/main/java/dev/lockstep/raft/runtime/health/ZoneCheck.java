@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ZoneSpread;
+import dev.lockstep.raft.runtime.logging.Phrases;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -8,8 +8,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
-import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
@@ -26,11 +26,13 @@ public final class EventSummary {
 
     private final NodeId node;
     private final LongSupplier nanoTime;
-    private final ObjLongConsumer<Runnable> timer;
     private final Predicate<Level> limit;
     private final Map<String, Integer> ownLines = new HashMap<>();
     private final Map<String, Joined> joined = new LinkedHashMap<>();
     private long secondNanos;
+
+    /** When the joined events are logged, or null if there are none. */
+    private volatile @Nullable Long dueNanos;
 
     private record Joined(Level level, int groups, GroupId example, String detail) {
         Joined plus(Joined other) {
@@ -38,14 +40,9 @@ public final class EventSummary {
         }
     }
 
-    EventSummary(
-            NodeId node,
-            LongSupplier nanoTime,
-            ObjLongConsumer<Runnable> timer,
-            Predicate<Level> limit) {
+    EventSummary(NodeId node, LongSupplier nanoTime, Predicate<Level> limit) {
         this.node = node;
         this.nanoTime = nanoTime;
-        this.timer = timer;
         this.limit = limit;
     }
 
@@ -65,10 +62,18 @@ public final class EventSummary {
             return false;
         }
         if (joined.isEmpty()) {
-            timer.accept(this::flush, SECOND_NANOS);
+            dueNanos = now + SECOND_NANOS;
         }
         joined.merge(event, new Joined(level, 1, group, detail), Joined::plus);
         return true;
+    }
+
+    /** Called after each batch of a core loop. A timer would make logging affect the schedule. */
+    public void flushIfDue() {
+        Long due = dueNanos;
+        if (due != null && nanoTime.getAsLong() - due >= 0) {
+            flush();
+        }
     }
 
     /** Logs the joined events. */
@@ -95,6 +100,7 @@ public final class EventSummary {
         List<Map.Entry<String, Joined>> taken = new ArrayList<>();
         joined.forEach((event, all) -> taken.add(Map.entry(event, all)));
         joined.clear();
+        dueNanos = null;
         return taken;
     }
 }

@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
-import java.util.function.ObjLongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
@@ -26,17 +25,12 @@ public final class HostLog {
     /** When each host, this one too, announced a shutdown, unless it has started again. */
     private final Map<NodeId, Long> stopping = new ConcurrentHashMap<>();
 
-    /**
-     * Creates the log of one host.
-     *
-     * @param timer runs a task after a delay in nanoseconds; must be thread-safe
-     */
-    public HostLog(NodeId node, LongSupplier nanoTime, ObjLongConsumer<Runnable> timer) {
+    public HostLog(NodeId node, LongSupplier nanoTime) {
         this.node = node;
         this.nanoTime = nanoTime;
         infoLimit = new LogRateLimiter(nanoTime, Level.INFO);
         warningLimit = new LogRateLimiter(nanoTime, Level.WARN);
-        summary = new EventSummary(node, nanoTime, timer, this::allows);
+        summary = new EventSummary(node, nanoTime, this::allows);
     }
 
     public NodeId node() {

@@ -156,7 +156,7 @@ public final class CoreLoop implements CoreScheduler {
         this.owners = first == this ? new ConcurrentHashMap<>() : first.owners;
         this.hostLog =
                 first == this
-                        ? new HostLog(this.failureDetector.node(), clock::nanoTime, threadSafeTimer)
+                        ? new HostLog(this.failureDetector.node(), clock::nanoTime)
                         : first.hostLog;
     }
 
@@ -451,6 +451,7 @@ public final class CoreLoop implements CoreScheduler {
 
     /** Runs the scheduled turns, and then flushes their writes and messages. */
     private void runTurns() {
+        hostLog.summary().flushIfDue();
         if (due.isEmpty() && !unflushed) {
             endBatch(0);
             return;

@@ -15,7 +15,7 @@ class ClockOffsetWarningTest {
     @Test
     void lastingOffsetIsLoggedEveryTenMinutes() {
         GroupId group = GroupId.of("g");
-        HostLog host = new HostLog(NodeId.of("n1"), () -> 0, (task, nanos) -> {});
+        HostLog host = new HostLog(NodeId.of("n1"), () -> 0);
         ClockOffsetWarning warning =
                 new ClockOffsetWarning(group, new GroupLogger(host, group, new GroupView()));
         try (LoggedLines lines = new LoggedLines(ClockOffsetWarning.class)) {

@@ -29,7 +29,7 @@ class StatusPublisherTest {
 
     private final LoggedLines lines = new LoggedLines(StatusPublisher.class);
     private long nowNanos;
-    private final HostLog host = new HostLog(NODE, () -> nowNanos, (task, nanos) -> {});
+    private final HostLog host = new HostLog(NODE, () -> nowNanos);
     private final GroupView view = new GroupView();
     private final StatusPublisher announcer =
             new StatusPublisher(

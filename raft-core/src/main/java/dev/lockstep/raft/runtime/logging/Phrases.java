@@ -1,10 +1,10 @@
-package dev.lockstep.raft.runtime.health;
+package dev.lockstep.raft.runtime.logging;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 
-/** Formats the values in the messages of findings. */
+/** Formats the values in the log and in findings. */
 public final class Phrases {
     private Phrases() {}
 
@@ -23,7 +23,7 @@ public final class Phrases {
         return whole.toDays() < 2 ? whole.toHours() + " h" : whole.toDays() + " days";
     }
 
-    static String size(long bytes) {
+    public static String size(long bytes) {
         return bytes < 1L << 30
                 ? (bytes >> 20) + " MiB"
                 : String.format(Locale.ROOT, "%.1f GiB", bytes / (double) (1L << 30));
