@@ -48,7 +48,7 @@ public final class GroupLogger {
      * @param detail the rest of the text
      */
     public void event(Logger log, Level level, String event, String detail) {
-        if (!host.summary().joins(level, group, event, detail)) {
+        if (isEnabled(log, level) && !host.summary().joins(level, group, event, detail)) {
             write(log, level, "{} on {}: {}{}", group, host.node(), event, detail);
         }
     }

@@ -154,10 +154,6 @@ final class ReplicaMessages {
     /** Handles the messages that are neither part of a write nor a request to the runtime. */
     private void receiveOther(ReplicaId from, Message message) {
         proposals.silence().noteFarewell(message, core.term());
-        LeaderlessPeriod leaderless = driver.announced().leaderless();
-        if (leaderless != null) {
-            leaderless.heard(from.node(), driver.nowNanos());
-        }
         if (message instanceof LogTimeReply reply) {
             long now = loop.clock().nanoTime();
             long timeoutNanos = driver.options().electionTimeout().toNanos();
@@ -174,6 +170,10 @@ final class ReplicaMessages {
             context.log().warn(LOG, text, from, core.self(), entry, context.group());
         } else {
             deliver(from, message);
+        }
+        LeaderlessPeriod leaderless = driver.announced().leaderless();
+        if (leaderless != null) {
+            leaderless.heard(from.node(), core.nowNanos());
         }
     }
 
