@@ -42,7 +42,7 @@ public final class VoterSwap {
     /** The current configuration, and the earlier ones that this change may have waited in. */
     private final List<Configurations.At> attempts;
 
-    /** The voters before those attempts, or none if a restart may have lost the first. */
+    /** The voters before those attempts, or none if a restart seems to have lost the first. */
     private final List<ReplicaId> formerVoters;
 
     private final Membership current;
@@ -63,7 +63,14 @@ public final class VoterSwap {
         attempts = known.history().takeWhile(at -> hasOnlyWaitedSince(at.membership())).toList();
         Configurations.At first = attempts.get(attempts.size() - 1);
         boolean isKnown = first.index() == 0 || known.history().count() > attempts.size();
-        formerVoters = isKnown ? first.membership().voters() : List.of();
+        formerVoters = isKnown || !leavesOddCount() ? first.membership().voters() : List.of();
+    }
+
+    /** A repeated swap keeps a group's size. One that adds a voter by mistake lowers it by one. */
+    private boolean leavesOddCount() {
+        Stream<NodeId> voters = current.voters().stream().map(ReplicaId::node);
+        Stream<NodeId> all = Stream.concat(voters, newNodes.stream()).distinct();
+        return all.filter(node -> !leavingNodes(change).contains(node)).count() % 2 == 1;
     }
 
     /** Returns whether a change has steps that may wait for joiners, whatever the members are. */

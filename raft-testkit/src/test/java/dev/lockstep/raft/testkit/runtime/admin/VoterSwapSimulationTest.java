@@ -376,22 +376,31 @@ class VoterSwapSimulationTest {
                 .containsExactly("n1", "n4", "n5");
     }
 
-    @Test
-    void swapIsRepeatedAfterARestartFromSnapshots() {
-        MembershipChange change = swapThatHasTimedOut();
+    private void restartFromSnapshots() {
         group.onLeader().propose(Payload.EMPTY).join();
         pass(1_000);
         cluster.nodes().forEach(node -> group.on(node).snapshot().join());
         cluster.nodes().forEach(cluster::stop);
         cluster.nodes().forEach(cluster::start);
+    }
+
+    @Test
+    void swapIsRepeatedAfterARestartFromSnapshots() {
+        MembershipChange change = swapThatHasTimedOut();
+        restartFromSnapshots();
 
         assertThat(names(request("n1", change).join().membership().voters()))
                 .containsExactly("n1", "n4", "n5");
     }
 
-    @Test
-    void swapForAVoterThatItHasNotAddedIsRefused() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void swapForAVoterThatItHasNotAddedIsRefused(boolean restartsFromSnapshots) {
         start(3, 1);
+        if (restartsFromSnapshots) {
+            request("n1", MembershipChange.builder().addLearner(cluster.add()).build()).join();
+            restartFromSnapshots();
+        }
 
         var call = request("n1", MembershipChange.builder().addVoter("n3").remove("n2").build());
 
