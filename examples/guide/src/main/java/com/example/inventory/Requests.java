@@ -8,7 +8,6 @@ import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.RaftGroup;
-import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.node.TypedGroup;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.List;
@@ -47,7 +46,7 @@ final class Requests {
     }
 
     static void proposeAll(RaftGroup group, List<Payload> commands) {
-        try (RaftSession session = group.openSession().join()) {
+        try (var session = group.renewingSession()) {
             for (Payload command : commands) {
                 session.propose(command).join();
             }

@@ -12,6 +12,8 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.node.RenewingSession;
+import dev.lockstep.raft.node.TypedClient;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -22,7 +24,13 @@ import java.util.concurrent.Executors;
 
 /** Serves GET /ITEM, POST /ITEM, POST /ITEM?ORDER and PUT /ORDER on the port in its argument. */
 public final class Server {
-    private Server() {}
+    private final TypedClient<Inventory.Change, Inventory.Count, Inventory.Result> inventory;
+    private final RenewingSession<Inventory.Change, Inventory.Result> session;
+
+    private Server(RaftGroup group) {
+        inventory = group.typed(Inventory.CODECS);
+        session = inventory.renewingSession();
+    }
 
     public static void main(String[] args) throws IOException {
         int port = Integer.parseInt(args[0]);
@@ -36,15 +44,14 @@ public final class Server {
         RaftGroup group = host.open("inventory", new Inventory());
         group.awaitReady().join();
 
-        http.createContext("/", exchange -> handle(exchange, group));
+        http.createContext("/", new Server(group)::handle);
         http.createContext("/raft/leader", exchange -> leader(exchange, group.status()));
         http.setExecutor(Executors.newFixedThreadPool(16));
         http.start();
         System.out.println(config.node() + " is ready on port " + port);
     }
 
-    private static void handle(HttpExchange exchange, RaftGroup group) throws IOException {
-        var inventory = group.typed(Inventory.CODECS);
+    private void handle(HttpExchange exchange) throws IOException {
         String name = exchange.getRequestURI().getPath().substring(1);
         String order = exchange.getRequestURI().getQuery();
         String body = new String(exchange.getRequestBody().readNBytes(64), UTF_8);
@@ -53,12 +60,12 @@ public final class Server {
                     switch (exchange.getRequestMethod()) {
                         case "POST" -> {
                             int amount = Integer.parseInt(body);
-                            yield inventory.propose(
+                            yield session.propose(
                                     order == null
                                             ? new Add(name, amount)
                                             : new Reserve(order, name, amount));
                         }
-                        case "PUT" -> inventory.propose(new Inventory.Confirm(name));
+                        case "PUT" -> session.propose(new Inventory.Confirm(name));
                         default -> inventory.read(new Inventory.Count(name));
                     };
             Inventory.Result result = call.join();

@@ -4,8 +4,8 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.node.RenewingSession;
 import dev.lockstep.raft.node.TypedClient;
-import dev.lockstep.raft.node.TypedSession;
 import dev.lockstep.raft.node.TypedStateMachine;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
@@ -62,7 +62,7 @@ public final class Tickets extends TypedStateMachine<Tickets.Buy, Tickets.Count,
 
     static long buyTicket(GroupClient group) {
         TypedClient<Buy, Count, Long> tickets = group.typed(CODECS);
-        try (TypedSession<Buy, Long> session = tickets.openSession().join()) {
+        try (RenewingSession<Buy, Long> session = tickets.renewingSession()) {
             return session.propose(new Buy("Ada")).join();
         }
     }

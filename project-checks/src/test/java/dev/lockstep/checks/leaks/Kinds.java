@@ -30,6 +30,7 @@ import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.node.RenewingSession;
 import dev.lockstep.raft.node.Subscription;
 import dev.lockstep.raft.node.TypedSession;
 import dev.lockstep.raft.rocksdb.ReadView;
@@ -114,6 +115,15 @@ final class Kinds {
                     command.join();
                 },
                 TypedSession.class);
+        onGroups(
+                "renewing session closed while it opens",
+                (group, name) -> {
+                    var session = group.renewingSession();
+                    CompletableFuture<Payload> command = session.propose(Payload.EMPTY);
+                    session.close();
+                    command.join();
+                },
+                RenewingSession.class);
         onGroups(
                 "session of shards",
                 (group, name) -> {

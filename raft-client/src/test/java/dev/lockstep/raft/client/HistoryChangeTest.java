@@ -199,6 +199,20 @@ class HistoryChangeTest {
     }
 
     @Test
+    void renewingSessionReportsTheNewHistoryAndThenUsesIt() throws IOException {
+        try (var session = remote.renewingSession()) {
+            session.propose(X).join();
+            recreate(0);
+            awaitNewHistory();
+
+            RaftException ended = failure(session.propose(X));
+            assertThat(ended).hasMessageContaining("created again");
+            assertThat(((NotDone) ended).reason()).isEqualTo(NotDone.Reason.SESSION_EXPIRED);
+            assertThat(session.propose(X).join().asLong()).isOne();
+        }
+    }
+
+    @Test
     void replicaThatJoinsLaterHasTheSameHistory() throws IOException {
         cluster.reserve("b");
         RaftGroup joined = cluster.host("b").join("g", new TestCluster.Counter());

@@ -17,6 +17,7 @@ public sealed interface Message
                 ForwardProposal,
                 ProposalReply,
                 RequestChange,
+                RequestTransfer,
                 CountCopies,
                 CheckState,
                 CheckCommands,

@@ -17,8 +17,8 @@ import java.util.concurrent.CompletableFuture;
  * A base class for wrappers of a local or remote group. It forwards every call, including those
  * that later releases add, so a subclass overrides only the calls that it changes.
  *
- * <p>Typed views, subscriptions and {@link #read(Payload)} use this wrapper's other methods. A
- * session's commands do not: override {@link #openSession} to see them.
+ * <p>Typed views, subscriptions, {@link #renewingSession} and {@link #read(Payload)} use this
+ * wrapper's other methods. A session's commands do not: override {@link #openSession} to see them.
  *
  * <p>Call the delegate on the caller's thread, and do not block in a dependent stage. The calls
  * behind locks then bypass the callback executor, as they do without a wrapper.
@@ -29,6 +29,10 @@ public abstract class ForwardingGroupClient implements GroupClient, HistoryPinni
     /** Creates a wrapper of a group. */
     protected ForwardingGroupClient(GroupClient delegate) {
         this.delegate = Objects.requireNonNull(delegate, "delegate");
+    }
+
+    static GroupClient delegateOf(ForwardingGroupClient wrapper) {
+        return wrapper.delegate;
     }
 
     /** Returns a wrapper like this one around another view of the same group. */

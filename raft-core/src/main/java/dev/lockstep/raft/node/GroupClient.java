@@ -71,7 +71,7 @@ public interface GroupClient {
      * Replicates a command and applies it to the state machine.
      *
      * <p>Retrying after {@link OutcomeUnknown} may apply the command twice. Use a {@linkplain
-     * #openSession session} for deduplicated retries.
+     * #renewingSession session} for deduplicated retries.
      *
      * @param command the command, at most {@code maxPayloadBytes} long
      * @return a future that completes with the state machine's response once the command is durable
@@ -90,6 +90,16 @@ public interface GroupClient {
      */
     default CompletableFuture<Payload> proposeUrgent(Payload command) {
         return propose(command);
+    }
+
+    /**
+     * Returns a new session that opens and renews itself, for commands that must survive a
+     * failover. This method neither fails nor contacts a host, so the result can be a field.
+     *
+     * @since 0.9
+     */
+    default RenewingSession<Payload, Payload> renewingSession() {
+        return new RenewingSession<>(this, command -> command, response -> response);
     }
 
     /**

@@ -17,6 +17,7 @@ import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.proposal.TimerValidation;
+import dev.lockstep.raft.runtime.request.CallTimer;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
@@ -28,10 +29,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Adapts the runtime's handle of an open group to the public API. */
-final class OpenGroup implements RaftGroup {
+final class OpenGroup implements RaftGroup, CallTimer {
     private final GroupHandle handle;
     private final HostIdentity identity;
     private final FailStop failStop;
@@ -52,6 +54,18 @@ final class OpenGroup implements RaftGroup {
     @Override
     public Duration callTimeout() {
         return handle.options().proposalTimeout();
+    }
+
+    @Override
+    public long nanoTime() {
+        return handle.context().clock().nanoTime();
+    }
+
+    @Override
+    public void runAfter(long delayNanos, Runnable task) {
+        Executor callbacks = handle.context().callbacks();
+        Runnable due = () -> callbacks.execute(task);
+        handle.context().coreLoop().threadSafeTimer.accept(due, delayNanos);
     }
 
     @Override
@@ -243,6 +257,12 @@ final class OpenGroup implements RaftGroup {
     @Override
     public CompletableFuture<NodeId> transferLeadership(@Nullable NodeId target) {
         return failStop.call(() -> handle.operator().transferLeadership(target));
+    }
+
+    @Override
+    public CompletableFuture<NodeId> ensureLeader(NodeId target) {
+        Objects.requireNonNull(target, "target");
+        return failStop.call(() -> handle.operator().ensureLeader(target));
     }
 
     @Override

@@ -53,7 +53,7 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      * this object that succeed are applied in that order.
      *
      * <p>Retrying after {@link OutcomeUnknown} may apply the command twice. Use a {@linkplain
-     * #openSession session} for deduplicated retries.
+     * #renewingSession session} for deduplicated retries.
      *
      * @param command the command, at most {@code maxPayloadBytes} long
      * @return a future that completes with the state machine's response once the command is durable
@@ -240,7 +240,7 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
     /**
      * Transfers leadership from this replica to another voter. Proposals are queued during the
      * transfer. If the target does not take over within an election timeout, this replica continues
-     * as leader.
+     * as leader. {@link #ensureLeader} works on any replica.
      *
      * @param target the new leader, or {@code null} to choose the most up-to-date voter that can
      *     serve
@@ -251,6 +251,24 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      *     not seen to win in time
      */
     CompletableFuture<NodeId> transferLeadership(@Nullable NodeId target);
+
+    /**
+     * Makes a voter the leader, unless it already leads. This method can be called on any replica,
+     * and repeated. The leader runs it as {@link #transferLeadership}, after any election or other
+     * transfer that is under way.
+     *
+     * @param target the voter that is to lead
+     * @return a future that completes with the target once it has been elected, or a majority has
+     *     confirmed that it leads. It fails like a transfer, and with {@link NotDone} if no leader
+     *     is reachable or the leader runs a version before 0.9
+     * @since 0.9
+     */
+    default CompletableFuture<NodeId> ensureLeader(NodeId target) {
+        return CompletableFuture.failedFuture(
+                new NotDone(
+                        NotDone.Reason.REFUSED,
+                        getClass().getName() + " does not support ensureLeader"));
+    }
 
     /**
      * Returns the latest configuration in this replica's log, which may be uncommitted, or {@code
@@ -314,8 +332,10 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      * Changes the group's membership (chapter 4 of the Raft dissertation). This method can be
      * called on any replica, including one that is not yet a member; the leader makes the change.
      *
-     * <p>A node being added must be running, have this group open, and list hosts of the group
-     * among its peers. Those hosts need not list the new node. The change waits until the new node
+     * <p>A node being added must be running and have this group open, for example with {@link
+     * RaftHost#openWithoutBootstrap}. One side must know the other's address: the new node lists a
+     * member among its peers, or this host or the leader lists or {@linkplain
+     * dev.lockstep.raft.spi.PeerResolver resolves} the new node. The change waits until that node
      * is reachable and any earlier change has finished.
      *
      * <p>A node added as a voter starts as a learner and is promoted automatically when it has

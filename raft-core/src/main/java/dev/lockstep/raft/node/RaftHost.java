@@ -130,11 +130,29 @@ public final class RaftHost extends HostOperations implements AutoCloseable {
      * @param group the group's name
      * @param machine a state machine in its initial state, used by this replica only
      * @return the group, immediately; requests wait until the replica knows a leader
-     * @throws IllegalArgumentException if this host has no other peers
+     * @throws IllegalArgumentException if this host has no other peers; see {@link
+     *     #openWithoutBootstrap}
      * @throws IllegalStateException if the group is already open or this host is closed
      */
     public RaftGroup join(String group, StateMachine machine) {
         return runtime.failStop().call(() -> groupOf(ownGroups().join(GroupId.of(group), machine)));
+    }
+
+    /**
+     * Opens this host's replica of a group, and never bootstraps the group. A new replica is empty,
+     * and waits until {@link RaftGroup#changeMembers} adds it. This host need not know the members,
+     * or list any peer. On later starts, the same call simply opens the replica.
+     *
+     * @param group the group's name
+     * @param machine a state machine in its initial state, used by this replica only
+     * @return the group, immediately; requests wait until the replica knows a leader
+     * @throws IllegalStateException if the group is already open or this host is closed
+     * @since 0.9
+     */
+    public RaftGroup openWithoutBootstrap(String group, StateMachine machine) {
+        GroupId id = GroupId.of(group);
+        return runtime.failStop()
+                .call(() -> groupOf(ownGroups().openWithoutBootstrap(id, machine)));
     }
 
     /**

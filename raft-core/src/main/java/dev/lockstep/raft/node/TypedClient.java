@@ -60,6 +60,15 @@ public final class TypedClient<C, Q, R> {
                         new StampedResult<>(response.index(), commandResult(response.answer())));
     }
 
+    /**
+     * Returns a new session like {@link GroupClient#renewingSession}.
+     *
+     * @since 0.9
+     */
+    public RenewingSession<C, R> renewingSession() {
+        return new RenewingSession<>(group, codecs.commands()::encode, this::commandResult);
+    }
+
     /** Opens a session like {@link GroupClient#openSession}. */
     public CompletableFuture<TypedSession<C, R>> openSession() {
         CompletableFuture<RaftSession> opened = group.openSession();

@@ -49,6 +49,15 @@ public final class TypedGroup<C, A> {
         return DecodedCalls.map(session.propose(commands.encode(command)), this::commandResponse);
     }
 
+    /**
+     * Returns a new session like {@link GroupClient#renewingSession}.
+     *
+     * @since 0.9
+     */
+    public RenewingSession<C, A> renewingSession() {
+        return new RenewingSession<>(group, commands::encode, this::commandResponse);
+    }
+
     /** Performs a linearizable read like {@link RaftGroup#read(Payload)}. */
     public CompletableFuture<A> read(C query) {
         return read(query, ReadLevel.LINEARIZABLE);

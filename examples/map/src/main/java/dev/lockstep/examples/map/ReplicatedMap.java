@@ -7,7 +7,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
-import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.node.RenewingSession;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
@@ -21,7 +21,6 @@ import java.util.Map;
 import java.util.Scanner;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A replicated map. Start it three times, with n1, n2 and n3 as the argument; n4 can join at any
@@ -34,13 +33,14 @@ final class ReplicatedMap {
             List.of(NodeId.of("n1"), NodeId.of("n2"), NodeId.of("n3"));
 
     private final RaftGroup group;
-    private @Nullable RaftSession session;
+    private final RenewingSession<Payload, Payload> session;
 
     ReplicatedMap(RaftHost host) {
         group =
                 FOUNDERS.contains(host.identity().node())
                         ? host.open("map", FOUNDERS, new Entries())
                         : host.join("map", new Entries());
+        session = group.renewingSession();
     }
 
     /**
@@ -48,15 +48,7 @@ final class ReplicatedMap {
      * must not contain "=". The session applies the command once, even if it is retried.
      */
     String put(String key, String value) {
-        RaftSession open = session == null ? group.openSession().join() : session;
-        session = open;
-        try {
-            return open.propose(Payload.of(key + "=" + value)).join().asString();
-        } catch (CompletionException e) { // after OutcomeUnknown, read the key before retrying
-            open.close();
-            session = null;
-            throw e;
-        }
+        return session.propose(Payload.of(key + "=" + value)).join().asString();
     }
 
     /** Returns the value, including every write that any node has acknowledged. */

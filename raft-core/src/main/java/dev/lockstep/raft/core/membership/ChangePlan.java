@@ -179,9 +179,9 @@ final class ChangePlan {
             lacksNewcomer = true;
             return "no new replica on "
                     + node
-                    + " has contacted the leader: its host must be running, have this group "
-                    + "open and list the group's hosts as peers; the leader is querying it now,"
-                    + " so try again in a moment";
+                    + " has contacted the leader: its host must be running and have this group"
+                    + " open, and either it or a member must know the other's address; the leader"
+                    + " is querying it now, so try again in a moment";
         }
         if (newcomer.isWitness() != asWitness) {
             return otherKind(newcomer, asWitness);

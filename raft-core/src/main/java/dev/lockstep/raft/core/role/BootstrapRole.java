@@ -297,7 +297,7 @@ public final class BootstrapRole extends RoleState {
     /** Also true if this replica may not bootstrap: it still searches for the existing group. */
     private boolean isCoordinator() {
         return state.bootstrap.held() == null
-                && state.env.self().node().equals(state.bootstrap.initialNodes().get(0));
+                && state.bootstrap.initialNodes().indexOf(state.env.self().node()) == 0;
     }
 
     private boolean knowsInitialVoters() {
@@ -507,7 +507,8 @@ public final class BootstrapRole extends RoleState {
         TreeSet<NodeId> missing = new TreeSet<>(participants());
         missing.removeAll((state.bootstrap.held() == null ? newcomers : confirmed).keySet());
         if (missing.isEmpty() && state.bootstrap.held() == null) {
-            missing.addAll(isCoordinator() ? silent : state.bootstrap.initialNodes().subList(0, 1));
+            List<NodeId> coordinator = state.bootstrap.initialNodes().stream().limit(1).toList();
+            missing.addAll(isCoordinator() ? silent : coordinator);
         }
         missing.remove(state.env.self().node());
         return List.copyOf(missing);

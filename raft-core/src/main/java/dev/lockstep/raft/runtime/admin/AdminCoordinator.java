@@ -11,6 +11,8 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.admin.PendingChanges.Pending;
@@ -126,6 +128,51 @@ public final class AdminCoordinator {
                 () -> requests().transfers.unknown(id, "no successor was seen in time"));
     }
 
+    /** Makes a voter the leader, and completes the waiter by {@code untilNanos}. */
+    public void ensureLeader(NodeId target, long untilNanos, Waiter<NodeId> waiter) {
+        new TransferRequest(this, loop, replica, target, untilNanos, waiter).start();
+    }
+
+    /**
+     * Takes the leader's part in {@link #ensureLeader}. A leader that is the target reports nothing
+     * until a quorum has confirmed it.
+     *
+     * @param outcome receives null once the target leads, or else the failure. The reason {@code
+     *     NO_LEADER} asks for another attempt
+     */
+    public void ensureLeaderHere(NodeId target, Consumer<@Nullable RaftException> outcome) {
+        if (replica.core().role() != Role.LEADER || replica.core().isTransferring()) {
+            String text = self.node() + " does not lead, or is already transferring leadership";
+            outcome.accept(new NotDone(NotDone.Reason.NO_LEADER, text));
+        } else if (target.equals(self.node())) {
+            long term = replica.core().term();
+            replica.readIndex(
+                    index -> {
+                        if (replica.core().role() == Role.LEADER && replica.core().term() == term) {
+                            outcome.accept(null);
+                        }
+                    });
+        } else {
+            Waiter<NodeId> waiter = new Waiter<>(Runnable::run);
+            var unused =
+                    waiter.future()
+                            .whenComplete(
+                                    (elected, cause) ->
+                                            outcome.accept(failureOf(target, elected, cause)));
+            transfer(target, Long.MAX_VALUE, waiter);
+        }
+    }
+
+    private static @Nullable RaftException failureOf(
+            NodeId target, @Nullable NodeId elected, @Nullable Throwable cause) {
+        if (cause != null) {
+            return RaftException.in(cause);
+        }
+        return target.equals(elected)
+                ? null
+                : new OutcomeUnknown(elected + " was elected during the transfer to " + target);
+    }
+
     /**
      * Starts a membership change for a local caller.
      *
@@ -177,7 +224,7 @@ public final class AdminCoordinator {
                 });
     }
 
-    private String deadlinePassed() {
+    String deadlinePassed() {
         String cause = view.noLeaderCause();
         return cause == null ? "the deadline passed" : "the deadline passed (" + cause + ")";
     }
@@ -203,6 +250,7 @@ public final class AdminCoordinator {
             requester.notLeader();
             return;
         }
+        dialNewNodes(change);
         Waiter<Configuration> waiter = requests().requested.add(ticket, id, requester);
         changes().add(id, change, waiter, loop.clock().nanoTime()).skipsComparison =
                 skipsComparison;
@@ -217,9 +265,11 @@ public final class AdminCoordinator {
      * the leader. A stalled node does not respond to a probe, so it is never sent the change.
      */
     private void request(long id) {
-        if (changes().unsent(id) == null) {
+        Pending pending = changes().unsent(id);
+        if (pending == null) {
             return;
         }
+        dialNewNodes(pending.change);
         if (role == Role.LEADER) {
             submit(id, new HashSet<>());
             return;
@@ -227,6 +277,20 @@ public final class AdminCoordinator {
         Message probe = PeerRequestFormat.leadership(id).toMessage();
         possibleLeaders().forEach(candidate -> replica.sendSoon(candidate, probe));
         requestLater(id);
+    }
+
+    /** A node that any member has dialled learns the others' addresses from the transport. */
+    private void dialNewNodes(MembershipChange change) {
+        for (MembershipChange.Step step : change.steps()) {
+            boolean adds =
+                    switch (step.action()) {
+                        case ADD_LEARNER, ADD_VOTER, ADD_WITNESS, JOIN, REPLACE -> true;
+                        case PROMOTE, DEMOTE, REMOVE -> false;
+                    };
+            if (adds && !replica.connections().getOrDefault(step.node(), false)) {
+                replica.dial(step.node());
+            }
+        }
     }
 
     /**
@@ -281,7 +345,7 @@ public final class AdminCoordinator {
     }
 
     /** A non-member's configuration may be too old to name the leader, so it asks every host. */
-    private List<ReplicaId> possibleLeaders() {
+    List<ReplicaId> possibleLeaders() {
         Configuration known = view.configuration();
         if (known == null) {
             return List.of();

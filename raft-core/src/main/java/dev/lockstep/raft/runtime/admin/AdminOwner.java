@@ -12,6 +12,7 @@ import dev.lockstep.raft.runtime.options.OptionsSource;
 import dev.lockstep.raft.runtime.peer.PeerRequest;
 import dev.lockstep.raft.runtime.peer.PeerRequestFormat;
 import dev.lockstep.raft.runtime.peer.PendingRequests;
+import dev.lockstep.raft.runtime.proposal.MemberReleases;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -49,6 +50,11 @@ public interface AdminOwner extends OptionsSource, MessageSender {
 
     /** Returns whether each known host is connected. */
     Map<NodeId, Boolean> connections();
+
+    /** Starts connecting to a host that is not listed, if the resolver knows it. */
+    void dial(NodeId node);
+
+    MemberReleases releases();
 
     /** Returns a request ID that this replica has not used. */
     long nextId();

@@ -250,6 +250,11 @@ public final class CapabilityTable implements MemberReleases {
         return hasAnswered(node) && !of(node).knowsUrgentWhole();
     }
 
+    @Override
+    public boolean lacksTransfer(NodeId node) {
+        return hasAnswered(node) && !of(node).takesTransfer();
+    }
+
     /** Returns the lowest feature level and memory budget of this host and the members. */
     public MemberCapabilities capabilities(@Nullable Configuration members) {
         HostCapabilities own = own();

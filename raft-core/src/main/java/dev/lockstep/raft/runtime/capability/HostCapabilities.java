@@ -33,6 +33,8 @@ record HostCapabilities(Map<String, String> values) {
 
     private static final String SCHEDULE = SUPPORTS + "schedule";
 
+    private static final String TRANSFER = SUPPORTS + "transfer";
+
     private static final String UNRESOLVED = SUPPORTS + "unresolved";
     private static final String URGENT_WHOLE = SUPPORTS + "urgent-whole";
 
@@ -68,6 +70,7 @@ record HostCapabilities(Map<String, String> values) {
                 ReservedAttributes.APPLICATION_VERSION,
                 (key, old) -> ReservedAttributes.get(application.values(), key));
         all.put(SCHEDULE, "1");
+        all.put(TRANSFER, "1");
         all.put(URGENT_WHOLE, "1");
         all.compute(ZONE, (key, old) -> application.zone());
         return in(all);
@@ -121,6 +124,10 @@ record HostCapabilities(Map<String, String> values) {
 
     boolean tellsSchedule() {
         return values.containsKey(SCHEDULE);
+    }
+
+    boolean takesTransfer() {
+        return values.containsKey(TRANSFER);
     }
 
     boolean knowsUrgentWhole() {

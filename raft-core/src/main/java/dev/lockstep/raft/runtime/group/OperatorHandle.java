@@ -87,6 +87,15 @@ public final class OperatorHandle {
                 (open, waiter) -> open.admin().transfer(target, untilNanos, waiter));
     }
 
+    /** Makes a voter the leader, forwarding the request if necessary. */
+    public CompletableFuture<NodeId> ensureLeader(NodeId target) {
+        long untilNanos = group.deadlineNanos();
+        return submit(
+                quorumCall(),
+                true,
+                (open, waiter) -> open.admin().ensureLeader(target, untilNanos, waiter));
+    }
+
     /** Transfers leadership only if the peer can take over at once and the membership is stable. */
     public CompletableFuture<NodeId> transferIfEligible(NodeId peer) {
         long untilNanos = group.deadlineNanos();

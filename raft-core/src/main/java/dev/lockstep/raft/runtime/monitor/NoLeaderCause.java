@@ -80,7 +80,7 @@ public final class NoLeaderCause {
         if (!core.foundingState().initialNodes().contains(self)) {
             return self
                     + " is not a member yet, and is waiting to learn of the group from "
-                    + awaited;
+                    + (awaited.isEmpty() ? "the host that adds it" : awaited);
         }
         return awaited.isEmpty()
                 ? "bootstrap is waiting for the local disk"

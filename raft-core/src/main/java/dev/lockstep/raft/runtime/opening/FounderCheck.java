@@ -94,6 +94,13 @@ public final class FounderCheck {
 
     private IllegalArgumentException unknown(
             GroupId group, List<NodeId> named, List<NodeId> known) {
+        String remedy =
+                named.isEmpty()
+                        ? ". To wait until a member adds this node, call openWithoutBootstrap(...)"
+                        : ". A node that is not listed must have joined the cluster or be known to"
+                                + " the PeerResolver, and the transport must connect to unlisted"
+                                + " nodes. That does not hold for "
+                                + named.stream().filter(node -> !known.contains(node)).toList();
         return new IllegalArgumentException(
                 "the founders (initial voters) of group "
                         + group
@@ -101,9 +108,6 @@ public final class FounderCheck {
                         + listed
                         + ": "
                         + named
-                        + ". A node that is not listed must have joined the cluster or be known to"
-                        + " the PeerResolver, and the transport must connect to unlisted nodes."
-                        + " That does not hold for "
-                        + named.stream().filter(node -> !known.contains(node)).toList());
+                        + remedy);
     }
 }

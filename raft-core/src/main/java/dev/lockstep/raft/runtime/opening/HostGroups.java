@@ -182,12 +182,29 @@ public final class HostGroups {
      */
     public GroupHandle join(GroupId group, StateMachine machine) {
         NodeId self = store.identity().node();
-        List<NodeId> others = nodes.stream().filter(node -> !node.equals(self)).toList();
-        GroupHandle handle = open(group, others, founderSource(), machine);
+        if (otherPeers().isEmpty()) {
+            throw new IllegalArgumentException(
+                    self
+                            + " cannot join group "
+                            + group
+                            + ": it lists no other peer to ask. List a member among its peers. Or"
+                            + " call openWithoutBootstrap(...) here, and add this node with"
+                            + " changeMembers(...) on a member");
+        }
+        GroupHandle handle = open(group, otherPeers(), founderSource(), machine);
         if (!options.isStandby(self)) {
             new GroupJoiner(handle, self, MembershipChange.Action.JOIN).request();
         }
         return handle;
+    }
+
+    private List<NodeId> otherPeers() {
+        return nodes.stream().filter(node -> !node.equals(store.identity().node())).toList();
+    }
+
+    /** Opens a replica that is no initial voter, and asks for nothing. */
+    public GroupHandle openWithoutBootstrap(GroupId group, StateMachine machine) {
+        return start(group, otherPeers(), FounderSource.CONFIGURED, machine, false);
     }
 
     /** Opens a witness, which has no state machine. */
@@ -241,7 +258,11 @@ public final class HostGroups {
             FounderSource source,
             StateMachine machine,
             boolean managed) {
-        List<NodeId> voters = shared(managed ? founders : options.initialVoters(group, founders));
+        List<NodeId> voters =
+                shared(
+                        managed || founders.isEmpty()
+                                ? founders
+                                : options.initialVoters(group, founders));
         RaftOptions groupOptions = options.of(group);
         CommandSchema schema = machine.commandSchema();
         String description = schema == null ? "" : schema.description();

@@ -33,6 +33,9 @@ public final class UnlistedHosts implements RaftListener {
     /** The unlisted nodes that have shared a group with this host since it started. */
     private final Set<NodeId> members = ConcurrentHashMap.newKeySet();
 
+    /** The nodes that are being added, and whose addresses are being looked up. */
+    private final Set<NodeId> resolving = ConcurrentHashMap.newKeySet();
+
     private final AtomicInteger requestedLookups = new AtomicInteger();
 
     /**
@@ -79,6 +82,17 @@ public final class UnlistedHosts implements RaftListener {
     /** Starts connecting to a node, and returns whether the transport can. */
     boolean connect(NodeId node) {
         return transport.connectUnlisted(node);
+    }
+
+    /** Connects to a node that is being added. A mistyped name leaves no connection attempts. */
+    public void dialIfResolved(NodeId node) {
+        if (!peers.nodes().contains(node) && resolving.add(node)) {
+            lookups.execute(
+                    () -> {
+                        boolean unused = resolves(node) && connect(node);
+                        resolving.remove(node);
+                    });
+        }
     }
 
     /** Returns whether the resolver has an address for a node. May block. */

@@ -50,6 +50,9 @@ public sealed interface PeerRequest<R> {
         }
     }
 
+    /** Asks the leader to make a voter the leader. Repeated after a silence. */
+    record Transfer(long id, NodeId target) implements PeerRequest<ProposalReply> {}
+
     /** Asks all hosts whether the sender was removed. Silence means that it keeps its data. */
     record Removal(long id) implements PeerRequest<RemovalNotice> {}
 
@@ -112,6 +115,8 @@ public sealed interface PeerRequest<R> {
         void handle(ReplicaId from, Leadership request);
 
         void handle(ReplicaId from, Change request);
+
+        void handle(ReplicaId from, Transfer request);
 
         void handle(ReplicaId from, Removal request);
 

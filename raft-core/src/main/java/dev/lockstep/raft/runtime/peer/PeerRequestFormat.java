@@ -10,6 +10,7 @@ import dev.lockstep.raft.message.ProposalReply.Outcome;
 import dev.lockstep.raft.message.RequestAttributes;
 import dev.lockstep.raft.message.RequestChange;
 import dev.lockstep.raft.message.RequestLogTime;
+import dev.lockstep.raft.message.RequestTransfer;
 import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
@@ -69,6 +70,10 @@ public final class PeerRequestFormat {
         return id >= 0;
     }
 
+    public static PeerRequest.Transfer transfer(long unusedId, NodeId target) {
+        return new PeerRequest.Transfer(~unusedId, target);
+    }
+
     public static PeerRequest.Removal removal(long unusedId) {
         return new PeerRequest.Removal(~unusedId);
     }
@@ -97,6 +102,8 @@ public final class PeerRequestFormat {
             return new CountCopies(id, REMOVAL_INDEX);
         } else if (request instanceof PeerRequest.Change change) {
             return new RequestChange(id, change.change());
+        } else if (request instanceof PeerRequest.Transfer transfer) {
+            return new RequestTransfer(id, transfer.target());
         } else if (request instanceof PeerRequest.Decoding decoding) {
             return new CheckCommands(id, decoding.commands());
         } else if (request instanceof PeerRequest.NextTimer) {
@@ -126,6 +133,8 @@ public final class PeerRequestFormat {
             to.handle(from, new PeerRequest.CopyCount(count.id(), count.index()));
         } else if (message instanceof RequestChange change) {
             to.handle(from, change(change));
+        } else if (message instanceof RequestTransfer transfer) {
+            to.handle(from, new PeerRequest.Transfer(transfer.id(), transfer.target()));
         } else if (message instanceof CheckCommands check && check.commands().isEmpty()) {
             to.handle(from, new PeerRequest.NextTimer(check.id()));
         } else if (message instanceof CheckCommands check) {
@@ -173,7 +182,7 @@ public final class PeerRequestFormat {
             String names = all.attributes().get(GROUPS);
             return names == null ? null : names.isEmpty() ? List.of() : List.of(names.split(" "));
         }
-        if (request instanceof PeerRequest.Change) {
+        if (request instanceof PeerRequest.Change || request instanceof PeerRequest.Transfer) {
             return message;
         }
         if (!(message instanceof ProposalReply reply) || reply.outcome() != Outcome.DONE) {

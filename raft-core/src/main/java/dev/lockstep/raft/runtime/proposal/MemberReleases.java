@@ -35,4 +35,9 @@ public interface MemberReleases {
     default boolean lacksUrgentWhole(NodeId node) {
         return false;
     }
+
+    /** Returns whether a host is connected, and predates forwarded leadership transfers. */
+    default boolean lacksTransfer(NodeId node) {
+        return false;
+    }
 }

@@ -59,6 +59,7 @@ import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -115,7 +116,9 @@ public final class Replica implements GroupTurn.Owner {
             EventLoop receiveLoop,
             SessionMemory sessionMemory,
             @Nullable AutopilotRules autopilot,
-            Function<NodeId, @Nullable String> zones) {}
+            Function<NodeId, @Nullable String> zones,
+            MemberReleases releases,
+            Consumer<NodeId> dialler) {}
 
     /**
      * What a replica shares with its group's callers, which can use it before the replica opens.
@@ -184,7 +187,7 @@ public final class Replica implements GroupTurn.Owner {
                         applyTracker,
                         loop.clock(),
                         loop.metrics());
-        admin = new ReplicaAdmin(driver, context, sender, this::report);
+        admin = new ReplicaAdmin(driver, context, host, sender, this::report);
         MemberReleases releases = callers.validator().releases();
         ReplicaComparison comparison =
                 new ReplicaComparison(driver, context, admin, applier, releases);

@@ -18,6 +18,7 @@ import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
 import dev.lockstep.raft.runtime.peer.PeerRequest;
 import dev.lockstep.raft.runtime.peer.PendingRequests;
+import dev.lockstep.raft.runtime.proposal.MemberReleases;
 import dev.lockstep.raft.runtime.request.RefusalCauses;
 import dev.lockstep.raft.runtime.turn.CoreDriver;
 import dev.lockstep.raft.runtime.turn.GroupContext;
@@ -34,6 +35,7 @@ public final class ReplicaAdmin implements AdminOwner {
     private final CoreDriver driver;
     private final ReplicaSender sender;
     private final GroupContext context;
+    private final Replica.Host host;
 
     /** Null until the first request, to keep idle groups small. */
     @Nullable PendingRequests pending;
@@ -45,12 +47,14 @@ public final class ReplicaAdmin implements AdminOwner {
     ReplicaAdmin(
             CoreDriver driver,
             GroupContext context,
+            Replica.Host host,
             ReplicaSender sender,
             Consumer<Configuration> reporter) {
         this.reporter = reporter;
         this.driver = driver;
         this.sender = sender;
         this.context = context;
+        this.host = host;
         this.coordinator =
                 new AdminCoordinator(context.coreLoop(), this, context.view(), context.removal());
         this.peerList = new PeerListCheck(driver.core(), context);
@@ -74,6 +78,16 @@ public final class ReplicaAdmin implements AdminOwner {
     @Override
     public Map<NodeId, Boolean> connections() {
         return context.coreLoop().peers().states();
+    }
+
+    @Override
+    public void dial(NodeId node) {
+        host.dialler().accept(node);
+    }
+
+    @Override
+    public MemberReleases releases() {
+        return host.releases();
     }
 
     @Override
@@ -111,6 +125,15 @@ public final class ReplicaAdmin implements AdminOwner {
         Fault fault = driver.announced().fault();
         if (fault == null) {
             coordinator.transfer(target, untilNanos, waiter);
+        } else {
+            waiter.fail(RefusalCauses.halted(fault));
+        }
+    }
+
+    public void ensureLeader(NodeId target, long untilNanos, Waiter<NodeId> waiter) {
+        Fault fault = driver.announced().fault();
+        if (fault == null) {
+            coordinator.ensureLeader(target, untilNanos, waiter);
         } else {
             waiter.fail(RefusalCauses.halted(fault));
         }

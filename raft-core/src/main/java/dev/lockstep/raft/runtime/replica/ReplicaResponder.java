@@ -4,6 +4,8 @@ import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.ProposalReply.Outcome;
 import dev.lockstep.raft.message.Standing;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.apply.Applier;
@@ -67,6 +69,22 @@ record ReplicaResponder(
                 reply,
                 request.change(),
                 request.skipsComparison());
+    }
+
+    @Override
+    public void handle(ReplicaId from, PeerRequest.Transfer request) {
+        ReplyCompletion reply = replies.to(from, request.id());
+        admin.coordinator.ensureLeaderHere(
+                request.target(),
+                failure -> {
+                    if (failure instanceof NotDone notDone) {
+                        reply.notDone(notDone);
+                    } else if (failure instanceof OutcomeUnknown unknown) {
+                        reply.unknown(unknown);
+                    } else {
+                        reply.done(0, Payload.EMPTY);
+                    }
+                });
     }
 
     @Override

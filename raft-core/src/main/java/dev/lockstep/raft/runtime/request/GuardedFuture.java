@@ -78,6 +78,11 @@ public final class GuardedFuture<T> extends CompletableFuture<T>
         return new GuardedFuture<>(call);
     }
 
+    /** Returns the call that a future waits for, or null if it has no check. */
+    public static @Nullable Call callOf(CompletableFuture<?> future) {
+        return future instanceof GuardedFuture<?> guarded ? guarded.call() : null;
+    }
+
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
         return new GuardedFuture<>(source);

@@ -31,6 +31,7 @@ import dev.lockstep.raft.runtime.logging.LogRateLimiter;
 import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.loop.GroupTasks;
 import dev.lockstep.raft.runtime.monitor.FlightRecorder;
+import dev.lockstep.raft.runtime.proposal.MemberReleases;
 import dev.lockstep.raft.runtime.proposal.ProposalValidator;
 import dev.lockstep.raft.runtime.queue.ApplyLoops;
 import dev.lockstep.raft.runtime.queue.ApplyQueue;
@@ -98,7 +99,9 @@ class GroupOpenerTest {
                             new SessionMemory(
                                     () -> 1 << 20, members -> new MemberCapabilities(0, 1 << 20)),
                             null,
-                            node -> null),
+                            node -> null,
+                            MemberReleases.UNKNOWN,
+                            node -> {}),
                     writer,
                     loop,
                     clock,

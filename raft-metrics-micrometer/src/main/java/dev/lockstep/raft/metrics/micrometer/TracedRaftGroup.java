@@ -109,6 +109,11 @@ final class TracedRaftGroup extends TracedGroup implements RaftGroup {
     }
 
     @Override
+    public CompletableFuture<NodeId> ensureLeader(NodeId target) {
+        return group.ensureLeader(target);
+    }
+
+    @Override
     public @Nullable Configuration members() {
         return group.members();
     }

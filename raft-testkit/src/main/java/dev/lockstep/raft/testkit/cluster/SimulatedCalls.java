@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.Subscription;
+import dev.lockstep.raft.runtime.request.CallTimer;
 import dev.lockstep.raft.spi.Abandonable;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -35,7 +36,11 @@ final class SimulatedCalls implements InvocationHandler {
     }
 
     private Object proxy(Class<?> api) {
-        return Proxy.newProxyInstance(api.getClassLoader(), new Class<?>[] {api}, this);
+        Class<?>[] types =
+                target instanceof CallTimer
+                        ? new Class<?>[] {api, CallTimer.class}
+                        : new Class<?>[] {api};
+        return Proxy.newProxyInstance(api.getClassLoader(), types, this);
     }
 
     @Override

@@ -127,7 +127,7 @@ record Member(
         host.close();
     }
 
-    private static final class Counter implements StateMachine {
+    static final class Counter implements StateMachine {
         private long value;
 
         @Override

@@ -97,7 +97,11 @@ class PeerRequestBytesTest {
                         PeerRequestFormat.storedGroups(2),
                         PeerRequestFormat.encodeStoredGroups(
                                 -4, List.of(GroupId.of("g"), GroupId.of("h"))),
-                        List.of("g", "h")));
+                        List.of("g", "h")),
+                new Sample(
+                        PeerRequestFormat.transfer(9, NodeId.of("n2")),
+                        done(-10, 0, Payload.EMPTY),
+                        done(-10, 0, Payload.EMPTY)));
     }
 
     private static ProposalReply done(long id, long index, Payload result) {

@@ -1,0 +1,61 @@
+package dev.lockstep.raft.node;
+
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.SessionExpired;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Sends commands that survive a failover, and take effect at most once. It opens a {@link
+ * RaftSession} for its first command, and another after an expiry or a failed opening. Create one
+ * with {@link GroupClient#renewingSession} or {@link TypedClient#renewingSession}, and share it.
+ * All methods are thread-safe and return without blocking.
+ *
+ * @param <C> the type of commands
+ * @param <R> the type of results
+ * @since 0.9
+ */
+public final class RenewingSession<C, R> implements AutoCloseable {
+    private final SessionRenewal renewal;
+    private final Function<C, Payload> encode;
+    private final Function<Payload, R> decode;
+
+    RenewingSession(GroupClient group, Function<C, Payload> encode, Function<Payload, R> decode) {
+        this.renewal = new SessionRenewal(group);
+        this.encode = encode;
+        this.decode = decode;
+    }
+
+    /**
+     * Replicates a command like {@link RaftSession#propose}. The commands of one thread that
+     * succeed are applied in the order of its calls. Opening a session counts towards the group's
+     * {@linkplain GroupClient#callTimeout timeout}.
+     *
+     * <p>If the session expires, a command that certainly did not run moves to the next one, unless
+     * a later command may have run. A command that may have run is never sent in another session.
+     *
+     * <p>The future fails with:
+     *
+     * <ul>
+     *   <li>{@link NotDone} if the command did not and will not take effect. The reason is {@code
+     *       SESSION_EXPIRED} if the group has a new {@linkplain GroupClient#history history}, to
+     *       which later commands then go.
+     *   <li>{@link OutcomeUnknown}, such as {@link SessionExpired}, if it may have taken effect.
+     * </ul>
+     *
+     * @param command the command. If encoding it fails, the codec's exception is thrown
+     * @return a future that completes with the state machine's response
+     */
+    public CompletableFuture<R> propose(C command) {
+        return renewal.propose(Objects.requireNonNull(encode.apply(command), "command"), decode);
+    }
+
+    /** Refuses further commands, and ends the session once its pending commands have finished. */
+    @Override
+    public void close() {
+        renewal.close();
+    }
+}
