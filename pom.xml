@@ -623,7 +623,11 @@
             </activation>
             <properties>
                 <micrometer.version>1.17.4</micrometer.version>
-                <netty.version>4.2.22.Final</netty.version>
+                <!--
+                  4.2.20 to 4.2.22 leave a listener with the flight recorder, which keeps the class loader of every
+                  undeployed application that bundles Netty.
+                -->
+                <netty.version>4.2.19.Final</netty.version>
             </properties>
         </profile>
         <profile>

@@ -27,7 +27,8 @@ class ColdStartTest {
                     @Override
                     protected Class<?> findClass(String name) throws ClassNotFoundException {
                         Class<?> type = super.findClass(name);
-                        if (name.matches("io\\.netty\\.buffer\\.(\\w+Event|PoolChunk|Unpooled)")) {
+                        if (name.matches(
+                                "io\\.netty\\.buffer\\.(\\w+Event\\w*|PoolChunk|Unpooled)")) {
                             threadByClass.put(name, Thread.currentThread().getName());
                         }
                         return type;
@@ -45,6 +46,9 @@ class ColdStartTest {
                 .allSatisfy(
                         (type, thread) ->
                                 assertThat(thread).as(type).doesNotStartWith("lockstep-net"));
+        assertThat(threadByClass)
+                .as("a listener that would keep the class loader")
+                .doesNotContainKey("io.netty.buffer.JfrEventRegistration");
         assertThat(System.getProperty("io.netty.jfr.enabled")).isNull();
     }
 
