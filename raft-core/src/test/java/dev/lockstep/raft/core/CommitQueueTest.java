@@ -70,12 +70,12 @@ class CommitQueueTest {
     @Test
     void entryAboveTheMemoryLimitWaitsUntilTheLimitRises() {
         CoreProbe probe = CoreProbe.follower(applying(9), 3, new HardState(2, null));
-        probe.core.limitApplyingBytes(ENTRY_BYTES - 1);
+        probe.core.controls().limitApplyingBytes(ENTRY_BYTES - 1);
         probe.append(2, 2, at(0, 0), logFrom(1, 2, 2, 2), 3);
         assertThat(probe.applied()).isEmpty();
         assertThat(probe.core.blockedApplyBytes()).isEqualTo(ENTRY_BYTES);
 
-        probe.core.limitApplyingBytes(2L * ENTRY_BYTES);
+        probe.core.controls().limitApplyingBytes(2L * ENTRY_BYTES);
         probe.event(Event.Wake.INSTANCE);
         assertThat(probe.applied()).containsExactly(1L, 2L);
         assertThat(probe.core.blockedApplyBytes()).isZero();
@@ -88,7 +88,7 @@ class CommitQueueTest {
         probe.syncAll();
         assertThat(probe.applied()).containsExactly(1L);
         probe.event(new Event.Applied(1));
-        probe.core.freeMemory();
+        probe.core.controls().freeMemory();
         assertThat(probe.core.logHeapBytes()).as("entries and ring").isZero();
 
         probe.append(2, 2, at(2, 6), List.of(), 6);

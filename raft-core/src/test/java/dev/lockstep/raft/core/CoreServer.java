@@ -159,7 +159,7 @@ final class CoreServer implements Effect.Runner, SnapshotTask.Runner {
     void drain() {
         dirty = false;
         boolean mayDefer = cluster.mayDeferAppends();
-        core.mayDeferAppends(mayDefer);
+        core.controls().mayDeferAppends(mayDefer);
         core.drainEffects(this);
         if (core.deferralDeadlineNanos() != RaftCore.NO_DEADLINE) {
             cluster.deferrals++;

@@ -34,7 +34,7 @@ class DeferredAppendTest {
     /** Returns a busy leader that has committed index 2, which server 3 acknowledged too late. */
     private static CoreProbe busyLeader(RaftOptions options) {
         CoreProbe leader = CoreProbe.settledLeader(options, 3, TERM);
-        leader.core.mayDeferAppends(true);
+        leader.core.controls().mayDeferAppends(true);
         leader.propose(0);
         leader.syncAll();
         leader.passTime(4 * ROUND_TRIP_NANOS); // the first sample counts for a quarter
@@ -114,7 +114,7 @@ class DeferredAppendTest {
     void appendsToAWitnessAreNotDeferred() {
         Membership members = Membership.ofVoters(List.of(id(1), id(2), witness(3)));
         CoreProbe leader = CoreProbe.leader(members, TERM);
-        leader.core.mayDeferAppends(true);
+        leader.core.controls().mayDeferAppends(true);
         for (int i = 0; i < 3; i++) {
             commitWith(leader, 2);
             assertThat(isDeferring(leader)).isFalse();
@@ -139,7 +139,7 @@ class DeferredAppendTest {
     @Test
     void nothingIsDeferredUnlessTheHostAllowsIt() {
         CoreProbe leader = busyLeader(OPTIONS);
-        leader.core.mayDeferAppends(false);
+        leader.core.controls().mayDeferAppends(false);
         leader.propose(1);
         assertThat(appendsTo(leader, 3)).containsExactly(List.of(3L));
     }
@@ -237,7 +237,7 @@ class DeferredAppendTest {
     void hostCanSuspendTheDeferral() {
         CoreProbe leader = busyLeader(OPTIONS);
         commitWith(leader, 2);
-        leader.core.suspendDeferral();
+        leader.core.controls().suspendDeferral();
         leader.drain();
         assertThat(appendsTo(leader, 3)).containsExactly(List.of(3L));
     }
@@ -246,7 +246,7 @@ class DeferredAppendTest {
     void deferralEndsOnceItHasCostADiskRead() {
         CoreProbe leader = busyLeader(OPTIONS);
         commitWith(leader, 2);
-        leader.core.freeMemory();
+        leader.core.controls().freeMemory();
         leader.drain();
         assertThat(leader.effects(Effect.Load.class)).hasSize(1);
         leader.event(new Event.Loaded(3, leader.disk().read(3, Integer.MAX_VALUE)));

@@ -209,7 +209,7 @@ class DurableStateTest {
     @Test
     void onlyASnapshotThatWouldCompactTheLogCountsAsFailedAtItsLimit() {
         CoreProbe follower = core(5, null, 6, LogPosition.ZERO);
-        follower.core.allowLogBytes(0);
+        follower.core.controls().allowLogBytes(0);
         SnapshotMeta copy = new SnapshotMeta(at(1, 2), 0, THREE, 0, false);
         SnapshotMeta reference = new SnapshotMeta(at(1, 2), 0, THREE, 0, true);
         report(follower, new SnapshotEvent.Failed(copy));

@@ -51,7 +51,7 @@ class PromotionTest {
     private void start(RaftOptions options, ReplicaId replica) {
         learner = replica;
         leader = CoreProbe.leader(options, members(learner), TERM, 1);
-        leader.core.openWith(Standing.CLEARED);
+        leader.core.controls().openWith(Standing.CLEARED);
         assertThat(waitOfLearner()).isEqualTo(CATCHING_UP);
         heartbeats(5);
         leader.event(new Event.CompareLearners());
@@ -130,7 +130,7 @@ class PromotionTest {
         priority = 100;
         start();
 
-        leader.core.requestStanding(learner, 1);
+        leader.core.controls().requestStanding(learner, 1);
 
         assertThat(waitOfLearner()).isEqualTo(COMPARING);
     }
@@ -147,7 +147,7 @@ class PromotionTest {
     void groupWithoutAHashIsNotCompared() {
         start();
 
-        leader.core.hasNoHash();
+        leader.core.controls().hasNoHash();
 
         assertThat(waitOfLearner()).isNull();
     }
@@ -156,7 +156,7 @@ class PromotionTest {
     void restoringLearnerWithoutAHashWaitsUntilItsStallEnds() {
         stalledMillis = 1_000;
         start();
-        leader.core.hasNoHash();
+        leader.core.controls().hasNoHash();
         timeouts(700);
         assertThat(waitOfLearner()).isEqualTo(COMPARING);
 
@@ -170,7 +170,7 @@ class PromotionTest {
     void busyLearnerWithoutAHashWaitsUntilItHasAppliedALaterEntry() {
         stalledMillis = 1_000;
         start();
-        leader.core.hasNoHash();
+        leader.core.controls().hasNoHash();
         long last = leader.core.last().index();
 
         timeouts(3);
@@ -320,7 +320,7 @@ class PromotionTest {
         Founding founding = new Founding(new UUID(1, 1), members(learner), true);
         SimDisk disk = new SimDisk(founding, new HardState(TERM, null), CoreProbe.log(1));
         CoreProbe replica = CoreProbe.recover(learner, disk, CoreProbe.nodes(3));
-        replica.core.openWith(standing);
+        replica.core.controls().openWith(standing);
 
         replica.receive(1, new Heartbeat(TERM - 1, 0, 0));
         leader.receive(learner, replica.sentTo(1, HeartbeatReply.class).get(0));

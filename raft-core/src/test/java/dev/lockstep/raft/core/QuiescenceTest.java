@@ -352,7 +352,7 @@ class QuiescenceTest {
         CoreProbe leader = CoreProbe.settledLeader(OPTIONS, 3, 5);
         leader.read(1); // starts the idle time
         runHeartbeats(leader, IDLE_NANOS - 3 * ELECTION_NANOS / 2, 2, 3);
-        leader.core.slowdown(8);
+        leader.core.controls().slowdown(8);
         leader.event(new Event.Disconnected(id(2).node()));
         leader.event(new Event.Disconnected(id(3).node()));
         runHeartbeats(leader, 3 * ELECTION_NANOS);

@@ -360,9 +360,9 @@ class StateComparisonTest {
         own(leader, RIGHT);
         report(leader, 2, RIGHT);
 
-        assertThat(leader.core.requestStanding(id(2), 39)).isEqualTo(Standing.CLEARED);
-        assertThat(leader.core.requestStanding(id(2), 40)).isEqualTo(Standing.PENDING);
-        assertThat(leader.core.requestStanding(id(3), 39)).isEqualTo(Standing.PENDING);
+        assertThat(leader.core.controls().requestStanding(id(2), 39)).isEqualTo(Standing.CLEARED);
+        assertThat(leader.core.controls().requestStanding(id(2), 40)).isEqualTo(Standing.PENDING);
+        assertThat(leader.core.controls().requestStanding(id(3), 39)).isEqualTo(Standing.PENDING);
     }
 
     @Test
@@ -370,11 +370,11 @@ class StateComparisonTest {
         CoreProbe leader = leaderOf(3);
         own(leader, machine(40, 1));
         report(leader, 2, machine(40, 2));
-        assertThat(leader.core.requestStanding(id(2), 0)).isEqualTo(Standing.PENDING);
+        assertThat(leader.core.controls().requestStanding(id(2), 0)).isEqualTo(Standing.PENDING);
         leader.event(new Event.Disconnected(id(3).node()));
-        assertThat(leader.core.requestStanding(id(2), 0)).isEqualTo(Standing.DIFFERS);
+        assertThat(leader.core.controls().requestStanding(id(2), 0)).isEqualTo(Standing.DIFFERS);
         report(leader, 3, machine(40, 3));
-        assertThat(leader.core.requestStanding(id(2), 0)).isEqualTo(Standing.UNCOMPARED);
+        assertThat(leader.core.controls().requestStanding(id(2), 0)).isEqualTo(Standing.UNCOMPARED);
     }
 
     @Test
@@ -384,8 +384,8 @@ class StateComparisonTest {
         own(leader, RIGHT);
         leader.receive(2, new StateReport(TERM, OTHER_MACHINE, Standing.PENDING, 0));
 
-        assertThat(leader.core.requestStanding(id(1), 0)).isEqualTo(Standing.UNCOMPARED);
-        assertThat(leader.core.requestStanding(id(2), 0)).isEqualTo(Standing.DIFFERS);
+        assertThat(leader.core.controls().requestStanding(id(1), 0)).isEqualTo(Standing.UNCOMPARED);
+        assertThat(leader.core.controls().requestStanding(id(2), 0)).isEqualTo(Standing.DIFFERS);
     }
 
     @Test
@@ -394,9 +394,9 @@ class StateComparisonTest {
         own(leader, RIGHT);
         report(leader, 2, OTHER_MACHINE);
 
-        assertThat(leader.core.requestStanding(id(1), 0)).isEqualTo(Standing.DIFFERS);
-        assertThat(leader.core.requestStanding(id(2), 0)).isEqualTo(Standing.UNCOMPARED);
-        assertThat(leader.core.requestStanding(id(1), 0)).isEqualTo(Standing.DIFFERS);
+        assertThat(leader.core.controls().requestStanding(id(1), 0)).isEqualTo(Standing.DIFFERS);
+        assertThat(leader.core.controls().requestStanding(id(2), 0)).isEqualTo(Standing.UNCOMPARED);
+        assertThat(leader.core.controls().requestStanding(id(1), 0)).isEqualTo(Standing.DIFFERS);
     }
 
     @Test
@@ -408,7 +408,7 @@ class StateComparisonTest {
         leader.receive(2, new StateReport(TERM, OTHER_MACHINE, Standing.DIFFERS, 0));
         leader.receive(3, new StateReport(TERM, OTHER_MACHINE, Standing.PENDING, 0));
 
-        assertThat(leader.core.requestStanding(id(3), 0)).isEqualTo(Standing.DIFFERS);
+        assertThat(leader.core.controls().requestStanding(id(3), 0)).isEqualTo(Standing.DIFFERS);
     }
 
     @Test
@@ -419,7 +419,7 @@ class StateComparisonTest {
         report(leader, 3, NO_MACHINE.withScheme(2, 7).withParts(Map.of(1L, 10L, 2L, 21L)));
 
         assertThat(leader.sent(StateVerdict.class)).isEmpty();
-        assertThat(leader.core.requestStanding(id(3), 0)).isEqualTo(Standing.DIFFERS);
+        assertThat(leader.core.controls().requestStanding(id(3), 0)).isEqualTo(Standing.DIFFERS);
     }
 
     private static StateHash schemed(long index, long scheme, long commonPart) {
@@ -478,7 +478,8 @@ class StateComparisonTest {
                 .containsExactly(ComparisonKind.URGENT_WHOLE);
         own(leader, schemed(opened + 1, 1, 10).withParts(Map.of()));
         report(leader, 2, schemed(opened + 1, 2, 11).withParts(Map.of()));
-        assertThat(leader.core.requestStanding(id(2), opened)).isEqualTo(Standing.PENDING);
+        assertThat(leader.core.controls().requestStanding(id(2), opened))
+                .isEqualTo(Standing.PENDING);
         assertThat(leader.core.owesParts()).isTrue();
 
         assertThat(compareUrgently(leader, opened, true)).containsExactly(ComparisonKind.URGENT);
@@ -486,7 +487,8 @@ class StateComparisonTest {
         assertThat(leader.core.owesParts()).isFalse();
         own(leader, schemed(opened + 2, 1, 10));
         report(leader, 2, schemed(opened + 2, 2, 11));
-        assertThat(leader.core.requestStanding(id(2), opened)).isEqualTo(Standing.DIFFERS);
+        assertThat(leader.core.controls().requestStanding(id(2), opened))
+                .isEqualTo(Standing.DIFFERS);
     }
 
     @Test
@@ -515,17 +517,18 @@ class StateComparisonTest {
         own(leader, RIGHT);
         leader.receive(2, new StateReport(TERM, OTHER_MACHINE, Standing.CLEARED, 10));
 
-        assertThat(leader.core.requestStanding(id(2), 10)).isEqualTo(Standing.UNCOMPARED);
-        assertThat(leader.core.requestStanding(id(1), 20)).isEqualTo(Standing.DIFFERS);
+        assertThat(leader.core.controls().requestStanding(id(2), 10))
+                .isEqualTo(Standing.UNCOMPARED);
+        assertThat(leader.core.controls().requestStanding(id(1), 20)).isEqualTo(Standing.DIFFERS);
     }
 
     @Test
     void soleFullVoterIsClearedUnlessItHasDiffered() {
         CoreProbe leader = leaderOf(1);
-        assertThat(leader.core.requestStanding(id(1), 0)).isEqualTo(Standing.CLEARED);
+        assertThat(leader.core.controls().requestStanding(id(1), 0)).isEqualTo(Standing.CLEARED);
 
         leader.event(new Event.StandingChanged(Standing.DIFFERS, 0));
-        assertThat(leader.core.requestStanding(id(1), 0)).isEqualTo(Standing.UNCOMPARED);
+        assertThat(leader.core.controls().requestStanding(id(1), 0)).isEqualTo(Standing.UNCOMPARED);
     }
 
     @Test

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.admin;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.model.Configuration;
@@ -19,8 +19,7 @@ import java.util.function.LongConsumer;
 
 /** The replica that runs administrative requests. */
 public interface AdminOwner extends OptionsSource, MessageSender {
-    /** Returns the core, for reading only. */
-    RaftCore core();
+    CoreStatus core();
 
     GroupId group();
 

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.comparison;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.Configuration;
@@ -43,7 +43,7 @@ public final class ReplicaComparison {
                     "the state machine has no stateHash or stateHasher, or its store keeps no row hash");
 
     private final CoreDriver driver;
-    private final RaftCore core;
+    private final CoreStatus core;
     private final GroupContext context;
     private final AdminOwner peers;
     private final Applier applier;
@@ -103,7 +103,7 @@ public final class ReplicaComparison {
         long id = context.nextId();
         if (!driver.options().compareStateOnOpen() || driver.options().compareStateEvery() == 0) {
             if (applier.hashing() == null) { // the option also withholds a plain stateHash
-                core.hasNoHash();
+                driver.core().controls().hasNoHash();
             }
             publish(ComparisonStatus.skipped("an option turns the comparison off"), 0);
             return;
@@ -122,12 +122,12 @@ public final class ReplicaComparison {
 
     private void onOffer(OpeningComparison made, Applier.HashOffer offer) {
         if (offer == Applier.HashOffer.NONE) {
-            core.hasNoHash();
+            driver.core().controls().hasNoHash();
             if (core.ownStanding() != Standing.DIFFERS) { // dropping the hash repairs nothing
                 made.settle(NO_HASH);
             }
         } else if (offer == Applier.HashOffer.THROWS) {
-            core.hashThrew();
+            driver.core().controls().hashThrew();
             made.notCompared(OpeningComparison.THROWS);
         } else if (opening != null && isRunning()) {
             if (core.ownStanding() == Standing.PENDING) {
@@ -269,7 +269,7 @@ public final class ReplicaComparison {
 
     /** Returns a replica's standing with this leader, and starts the comparison that it needs. */
     public Standing standingOf(ReplicaId replica, PeerRequest.Comparison request) {
-        Standing standing = core.requestStanding(replica, request.afterIndex());
+        Standing standing = driver.core().controls().requestStanding(replica, request.afterIndex());
         if (standing == Standing.PENDING) {
             boolean hasParts = hashing(StateHashing::mayHaveParts);
             long lastIndex = core.lastIndex();

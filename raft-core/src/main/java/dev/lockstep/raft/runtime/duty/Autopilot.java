@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.duty;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.core.autopilot.AutopilotPolicy;
 import dev.lockstep.raft.core.autopilot.MemberSample;
 import dev.lockstep.raft.message.Standing;
@@ -46,7 +46,7 @@ final class Autopilot implements Duty {
 
     private final Leadership leader;
     private final StatusPublisher publisher;
-    private final RaftCore core;
+    private final CoreStatus core;
     private final GroupContext context;
     private final AutopilotPolicy policy;
     private long intervalNanos;

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.duty;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
@@ -111,7 +111,7 @@ final class CommandScheduler implements Duty {
     }
 
     private boolean leads() {
-        RaftCore core = leader.core();
+        CoreStatus core = leader.core();
         return core.role() == Role.LEADER && core.term() == term;
     }
 

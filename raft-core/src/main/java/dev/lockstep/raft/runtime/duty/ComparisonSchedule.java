@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.duty;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.runtime.apply.StateHashing;
@@ -33,7 +33,7 @@ final class ComparisonSchedule implements Duty {
 
     @Override
     public long run(long nowNanos) {
-        RaftCore core = leader.core();
+        CoreStatus core = leader.core();
         RaftOptions options = leader.options();
         long soonestNanos = nowNanos + options.electionTimeout().toNanos();
         boolean isCompared = core.lastIndex() == requestedIndex && !core.owesParts();

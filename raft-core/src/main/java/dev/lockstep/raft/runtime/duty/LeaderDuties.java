@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.duty;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.core.autopilot.AutopilotPolicy;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Role;
@@ -69,7 +69,7 @@ public final class LeaderDuties {
 
     /** Runs the duties, unless the core has stopped leading in this turn. */
     public void run(long nowNanos) {
-        RaftCore core = leader.core();
+        CoreStatus core = leader.core();
         deadlineNanos = Duty.NEVER;
         for (int i = 0;
                 i < duties.size() && core.role() == Role.LEADER && core.term() == term;

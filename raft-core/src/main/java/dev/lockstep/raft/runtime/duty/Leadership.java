@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.duty;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.EntryKind;
@@ -19,7 +19,7 @@ public interface Leadership extends OptionsSource {
     GroupContext context();
 
     /** Returns the core, for reading its indexes and the peers' progress. */
-    RaftCore core();
+    CoreStatus core();
 
     /** Returns the lowest timestamp that an entry can get in this turn. */
     long logMillis();

@@ -219,7 +219,7 @@ public final class GroupLifecycle {
             turn.post(
                     () -> {
                         if (replica != null) {
-                            replica.core().readiness().closing();
+                            replica.core().controls().readiness().closing();
                             replica.reads().comparison.fail(closedHere());
                         }
                         if (replica != null && replica.leads()) {

@@ -104,7 +104,7 @@ public final class OperatorHandle {
                 true,
                 (open, waiter) -> {
                     if (open.core().transferTargets().contains(peer)) {
-                        open.core().expectLeader(peer);
+                        open.core().controls().expectLeader(peer);
                         open.admin().transfer(peer, untilNanos, waiter);
                     } else {
                         waiter.fail(
@@ -154,7 +154,7 @@ public final class OperatorHandle {
 
     /** Makes a leader probe its voters' links, ahead of {@link #transferTargets}. */
     public void surveyReach() {
-        lifecycle.submit(false, open -> open.core().surveyReach(), stopped -> {});
+        lifecycle.submit(false, open -> open.core().controls().surveyReach(), stopped -> {});
     }
 
     /** Tells the replica whether its host is draining. A stopped replica need not know. */

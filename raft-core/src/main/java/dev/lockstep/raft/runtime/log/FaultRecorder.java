@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.log;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.GroupId;
@@ -64,7 +64,7 @@ public final class FaultRecorder {
     }
 
     /** Returns whether the fault that halted a core must outlast a restart. */
-    public static boolean isDurable(Fault fault, RaftCore core) {
+    public static boolean isDurable(Fault fault, CoreStatus core) {
         return switch (fault.code()) {
             case LOG_REVERTED, STATE_DIVERGED -> true;
             // A log that differs from the majority's. Recovery finds bad checksums again.

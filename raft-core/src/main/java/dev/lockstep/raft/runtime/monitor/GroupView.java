@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.monitor;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
@@ -335,7 +335,7 @@ public final class GroupView {
      * the values that change with every command get release stores, and the others are written only
      * if they changed.
      */
-    public void update(RaftCore core, int unfinished) {
+    public void update(CoreStatus core, int unfinished) {
         if (history == null) {
             Founding founding = core.foundingState().founding();
             lacksRecord = founding == null;
@@ -358,7 +358,7 @@ public final class GroupView {
     /**
      * Also called within a turn, before a call completes with an index that the status must show.
      */
-    public void updateIndexes(RaftCore core) {
+    public void updateIndexes(CoreStatus core) {
         LAST_INDEX.lazySet(this, core.lastIndex());
         COMMIT_INDEX.lazySet(this, core.commitIndex());
         if (core.self().isWitness()) {
@@ -370,7 +370,7 @@ public final class GroupView {
         }
     }
 
-    private void updateBacklog(RaftCore core, int unfinished) {
+    private void updateBacklog(CoreStatus core, int unfinished) {
         UNCOMMITTED_BYTES.lazySet(this, core.uncommittedBytes());
         UNAPPLIED_BYTES.lazySet(this, core.unappliedBytes());
         if (pendingProposals != unfinished) {

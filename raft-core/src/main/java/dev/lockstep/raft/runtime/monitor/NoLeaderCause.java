@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.monitor;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Membership;
@@ -21,7 +21,7 @@ public final class NoLeaderCause {
      * core loop.
      */
     public static @Nullable String of(
-            RaftCore core, GroupView view, Map<NodeId, Boolean> connections) {
+            CoreStatus core, GroupView view, Map<NodeId, Boolean> connections) {
         if (core.leader() != null || core.fault() != null) {
             return null;
         }
@@ -69,7 +69,7 @@ public final class NoLeaderCause {
                 : self + " has no connection to " + missing + " of the voters " + voters;
     }
 
-    private static String bootstrap(RaftCore core) {
+    private static String bootstrap(CoreStatus core) {
         NodeId self = core.self().node();
         List<NodeId> awaited = core.bootstrapAwaits();
         if (core.isPending()) {

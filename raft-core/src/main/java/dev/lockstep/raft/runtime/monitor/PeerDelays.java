@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.monitor;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
@@ -215,7 +215,7 @@ public final class PeerDelays {
      * Returns the slowdown of the peers that a replica waits for: its leader, all initial voters
      * during bootstrap, or else the fastest quorum that responds.
      */
-    public int slowdown(RaftCore core, @Nullable Configuration configuration, long nowNanos) {
+    public int slowdown(CoreStatus core, @Nullable Configuration configuration, long nowNanos) {
         if (nowNanos >= expiresNanos) {
             return 1;
         }

@@ -379,10 +379,10 @@ public final class GroupOpener {
                             clock.nanoTime());
             if (!request.asWitness()) {
                 boolean differs = request.handle().view().hasFailedComparison();
-                core.openWith(differs ? Standing.DIFFERS : Standing.PENDING);
+                core.controls().openWith(differs ? Standing.DIFFERS : Standing.PENDING);
             }
             if (state != null) {
-                core.setInitialStore(state.initialStore());
+                core.controls().setInitialStore(state.initialStore());
             }
             replica =
                     new Replica(

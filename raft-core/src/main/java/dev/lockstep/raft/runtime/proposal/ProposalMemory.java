@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.proposal;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Payload;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * according to {@code ResultSize}. {@code ResultMemoryTest} asserts the effect.
  */
 public final class ProposalMemory {
-    private final RaftCore core;
+    private final CoreStatus core;
     private final ProposalValidator validator;
     private final GroupAccount log;
     private final MemoryBudget budget;
@@ -35,7 +35,7 @@ public final class ProposalMemory {
      * @param log the account of the replica's entries that cannot be evicted
      */
     public ProposalMemory(
-            RaftCore core,
+            CoreStatus core,
             ProposalValidator validator,
             GroupAccount log,
             MemoryBudget budget,

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.model.Entry;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * its retransmission timeout. Confined to the core loop.
  */
 final class AppendThrottle {
-    private final RaftCore core;
+    private final CoreStatus core;
     private final ReplicaMemory memory;
     private @Nullable Dropped dropped;
 
@@ -35,7 +35,7 @@ final class AppendThrottle {
             long bytes,
             boolean restoresService) {}
 
-    AppendThrottle(RaftCore core, ReplicaMemory memory) {
+    AppendThrottle(CoreStatus core, ReplicaMemory memory) {
         this.core = core;
         this.memory = memory;
     }

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.Fault;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ApplyTracker implements Applier.Listener {
     private final CoreDriver driver;
-    private final RaftCore core;
+    private final CoreStatus core;
     private final AppendedProposals proposals;
     private final GroupTurn turn;
     private final GroupView view;

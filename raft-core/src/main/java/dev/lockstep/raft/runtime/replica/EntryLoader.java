@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.model.Entry;
@@ -36,7 +36,7 @@ final class EntryLoader {
     private final GroupId group;
     private final CoreDriver driver;
     private final ReplicaMemory memory;
-    private final RaftCore core;
+    private final CoreStatus core;
     private final LogStore store;
     private final EventLoop readLoop;
     private final GroupContext context;

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.model.Configuration;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Housekeeping {
     private final CoreDriver driver;
-    private final RaftCore core;
+    private final CoreStatus core;
     private final GroupContext context;
     private final MessageSender sender;
     private final LogClockSync logTime;

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.runtime.logging.Loggers;
@@ -52,12 +52,14 @@ final class LogShare {
         if (limit == 0) {
             return null;
         }
-        RaftCore core = driver.core();
+        CoreStatus core = driver.core();
         long used = store.usedBytes();
         // The total is an upper bound that needs no lookup.
         long held = used < limit / 2 ? used : store.usedBytes(context.group());
         long available = FairShare.STORED.available(held, limit - used);
-        core.allowLogBytes(available - core.pinnedBytes()); // the store may not have these yet
+        driver.core()
+                .controls()
+                .allowLogBytes(available - core.pinnedBytes()); // the store may not have these yet
         if (available > held / NEAR_DIVISOR || core.commitIndex() < core.firstIndex()) {
             return null;
         }

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Membership;
@@ -30,7 +30,7 @@ final class PeerListCheck {
                     + " 'lockstep members add'. In code, call RaftHost.join(...) instead of open(...),"
                     + " or changeMembers(...)";
 
-    private final RaftCore core;
+    private final CoreStatus core;
     private final GroupContext group;
 
     private @Nullable Membership latest;
@@ -40,7 +40,7 @@ final class PeerListCheck {
 
     private Set<NodeId> suspects = Set.of();
 
-    PeerListCheck(RaftCore core, GroupContext group) {
+    PeerListCheck(CoreStatus core, GroupContext group) {
         this.core = core;
         this.group = group;
     }

@@ -148,8 +148,8 @@ public final class Replica implements GroupTurn.Owner {
         this.core = core;
         this.loop = context.coreLoop();
         this.store = host.store();
-        core.allowSnapshot(false);
-        core.readiness().opened(core.last().index());
+        core.controls().allowSnapshot(false);
+        core.controls().readiness().opened(core.last().index());
         meter =
                 loop.metrics() == RaftMetrics.NONE
                         ? null
@@ -391,13 +391,13 @@ public final class Replica implements GroupTurn.Owner {
     /** Tells the core how much it may append, send and apply in this turn. */
     private void updateLimits(long now) {
         logShare = LogShare.update(logShare, driver, context, store, now);
-        core.nearLogShare(logShare != null);
+        core.controls().nearLogShare(logShare != null);
         messages.resumeAppends();
         memory.beforeDrain();
         // A subscriber on a follower's host may wait for any entry.
         long lastEventIndex = applier.lastEventIndex();
-        core.mayDeferAppends(loop.due.isBusy(now) && lastEventIndex == 0);
-        core.announceCommitOf(lastEventIndex);
+        core.controls().mayDeferAppends(loop.due.isBusy(now) && lastEventIndex == 0);
+        core.controls().announceCommitOf(lastEventIndex);
     }
 
     private void offerRequests(long now) {
@@ -421,9 +421,9 @@ public final class Replica implements GroupTurn.Owner {
             if (!snapshots.requestTurn(core.isSnapshotRequested())) {
                 return;
             }
-            core.allowSnapshot(true);
+            core.controls().allowSnapshot(true);
             effects.run(now);
-            core.allowSnapshot(false);
+            core.controls().allowSnapshot(false);
         }
         snapshots.cancelTurn();
     }
@@ -537,11 +537,11 @@ public final class Replica implements GroupTurn.Owner {
     /** Restores the state machine from the newest snapshot. Called before any event. */
     public void restore(SnapshotMeta snapshot) {
         applyTracker.startAfter(snapshot.position().index());
-        core.readiness().restoringAtOpen(true);
+        core.controls().readiness().restoringAtOpen(true);
         snapshots.restoreAtOpen(
                 snapshot,
                 () -> {
-                    context.turn().post(() -> core.readiness().restoringAtOpen(false));
+                    context.turn().post(() -> core.controls().readiness().restoringAtOpen(false));
                     context.view().applied(snapshot.position().index());
                 });
     }
@@ -556,7 +556,7 @@ public final class Replica implements GroupTurn.Owner {
      * any event.
      */
     public void requireSnapshot() {
-        core.requireSnapshot();
+        core.controls().requireSnapshot();
         applier.markObsolete();
     }
 

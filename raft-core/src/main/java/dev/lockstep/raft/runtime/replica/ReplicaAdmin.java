@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Configuration;
@@ -91,7 +91,7 @@ public final class ReplicaAdmin implements AdminOwner {
     }
 
     @Override
-    public RaftCore core() {
+    public CoreStatus core() {
         return driver.core();
     }
 
@@ -188,7 +188,7 @@ public final class ReplicaAdmin implements AdminOwner {
      * commands, and removed members, which may disappear at any time.
      */
     int countCopies(long index) {
-        core().suspendDeferral(); // the caller may be waiting for every follower
+        driver.core().controls().suspendDeferral(); // the caller may be waiting for every follower
         context.turn().schedule();
         Configuration members = context.view().configuration();
         int copies = 0;

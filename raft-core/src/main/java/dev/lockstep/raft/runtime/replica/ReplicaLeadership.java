@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.EntryKind;
@@ -64,7 +64,7 @@ final class ReplicaLeadership implements Leadership {
     }
 
     @Override
-    public RaftCore core() {
+    public CoreStatus core() {
         return driver.core();
     }
 
@@ -103,7 +103,7 @@ final class ReplicaLeadership implements Leadership {
     }
 
     /** Ignores the outcome, and keeps a proposal from being retried after its term. */
-    private record Unobserved(RaftCore core, long term) implements Completion {
+    private record Unobserved(CoreStatus core, long term) implements Completion {
         @Override
         public boolean isAbandoned() {
             return core.role() != Role.LEADER || core.term() != term;

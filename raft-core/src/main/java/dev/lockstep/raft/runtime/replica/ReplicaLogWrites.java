@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.PersistToken;
@@ -23,7 +23,7 @@ final class ReplicaLogWrites extends GroupCommitWriter.Lane {
     private final GroupId group;
     private final CoreDriver driver;
     private final ReplicaMessages messages;
-    private final RaftCore core;
+    private final CoreStatus core;
     private final CoreLoop loop;
     private final GroupTurn turn;
     private final SyncGate gate;

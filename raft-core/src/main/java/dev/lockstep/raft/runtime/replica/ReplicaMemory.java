@@ -73,7 +73,8 @@ public final class ReplicaMemory extends EntryCacheLimiter.Account {
      */
     void beforeDrain() {
         long limit = GroupAccount.batchLimitBytes(loop.budget(), applying.chargedBytes());
-        core.limitApplyingBytes(nextEntry == null ? limit : Math.max(limit, nextEntry.bytes()));
+        core.controls()
+                .limitApplyingBytes(nextEntry == null ? limit : Math.max(limit, nextEntry.bytes()));
     }
 
     @Override
@@ -83,7 +84,7 @@ public final class ReplicaMemory extends EntryCacheLimiter.Account {
 
     @Override
     protected void freeMemory() {
-        core.freeMemory();
+        core.controls().freeMemory();
     }
 
     void settleAccounts() {

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.AppendAccepted;
@@ -39,7 +39,7 @@ final class ReplicaMessages {
     private static final Logger LOG = Loggers.of(ReplicaMessages.class);
 
     private final CoreDriver driver;
-    private final RaftCore core;
+    private final CoreStatus core;
     private final GroupContext context;
     private final CoreLoop loop;
     private final ReplicaSender sender;

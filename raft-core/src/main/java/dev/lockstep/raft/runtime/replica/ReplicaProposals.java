@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicaProposals {
 
     private final CoreDriver driver;
-    private final RaftCore core;
+    private final CoreStatus core;
     private final AnnouncedRole announced;
     private final GroupContext context;
     private final AdmissionControl admission;
@@ -110,7 +110,7 @@ public final class ReplicaProposals {
                                 driver::options);
         this.gate =
                 new ProposalGate(
-                        core,
+                        driver.core(),
                         validator,
                         memory,
                         driver.options(),

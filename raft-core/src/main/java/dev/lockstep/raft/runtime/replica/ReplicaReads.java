@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Lease;
 import dev.lockstep.raft.message.Standing;
@@ -35,7 +35,7 @@ public final class ReplicaReads {
     private static final int MAX_REQUESTS_PER_READ = 8;
 
     private final CoreDriver driver;
-    private final RaftCore core;
+    private final CoreStatus core;
     private final AnnouncedRole announced;
     private final GroupContext context;
     private final AdminCoordinator admin;

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.time;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.message.LogTimeReply;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.RequestPreVote;
@@ -31,7 +31,7 @@ public final class LogClockSync {
     /** A reply that takes longer is too imprecise to end the retries. */
     private static final long RETRY_NANOS = 250_000_000;
 
-    private final RaftCore core;
+    private final CoreStatus core;
     private final Clock hostClock;
     private final MessageSender sender;
     private final LogClock clock;
@@ -43,7 +43,7 @@ public final class LogClockSync {
     private long askedNanos;
     private long waitNanos;
 
-    public LogClockSync(RaftCore core, Clock hostClock, MessageSender sender) {
+    public LogClockSync(CoreStatus core, Clock hostClock, MessageSender sender) {
         this.core = core;
         this.hostClock = hostClock;
         this.sender = sender;

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.turn;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
@@ -72,7 +72,7 @@ public final class AnnouncedRole {
     }
 
     /** Returns whether the core has no change of role, term or leader left to announce. */
-    public boolean matches(RaftCore core) {
+    public boolean matches(CoreStatus core) {
         return role == core.role() && term == core.term() && Objects.equals(leader, core.leader());
     }
 }

@@ -145,7 +145,7 @@ public final class CoreDriver implements OptionsSource {
                 isTickDue |= !announced.matches(core);
             } else {
                 isTickDue = true;
-                core.sharesLeadership(loop.shared().followersBesideWitness().get() > 0);
+                core.controls().sharesLeadership(loop.shared().followersBesideWitness().get() > 0);
                 stepWithTimers(now, clockWallMillis, logMillis, event);
                 updateFollowerCount();
             }
@@ -261,7 +261,7 @@ public final class CoreDriver implements OptionsSource {
     }
 
     public void updateSlowdown(long now) {
-        core.slowdown(loop.delays().slowdown(core, context.view().configuration(), now));
+        core.controls().slowdown(loop.delays().slowdown(core, context.view().configuration(), now));
     }
 
     /** Reads both clocks together, or the time between the readings would count as an offset. */

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.turn;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.core.event.Event;
 
 /**
@@ -17,8 +17,8 @@ public final class DeferralTimer extends GroupTurn.Task implements SharedTimers.
 
     private final CoreDriver driver;
     private final SharedTimers timers;
-    private long wantedNanos = RaftCore.NO_DEADLINE;
-    private long setNanos = RaftCore.NO_DEADLINE;
+    private long wantedNanos = CoreStatus.NO_DEADLINE;
+    private long setNanos = CoreStatus.NO_DEADLINE;
 
     public DeferralTimer(CoreDriver driver, GroupTurn turn) {
         super(turn);
@@ -26,7 +26,7 @@ public final class DeferralTimer extends GroupTurn.Task implements SharedTimers.
         this.timers = turn.loop().sharedTimers();
     }
 
-    /** Replaces the deadline, which may be {@link RaftCore#NO_DEADLINE}. */
+    /** Replaces the deadline, which may be {@link CoreStatus#NO_DEADLINE}. */
     public void setFor(long deadlineNanos, long nowNanos) {
         wantedNanos = deadlineNanos;
         if (deadlineNanos < setNanos) {
@@ -43,7 +43,7 @@ public final class DeferralTimer extends GroupTurn.Task implements SharedTimers.
     @Override
     public void reached(long deadlineNanos) {
         if (deadlineNanos == setNanos) {
-            setNanos = RaftCore.NO_DEADLINE;
+            setNanos = CoreStatus.NO_DEADLINE;
             if (wantedNanos <= deadlineNanos) {
                 run();
             } else {

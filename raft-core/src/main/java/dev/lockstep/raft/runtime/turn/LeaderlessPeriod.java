@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.turn;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Membership;
@@ -61,7 +61,7 @@ public final class LeaderlessPeriod {
     }
 
     /** Warns if that is due. The replica's own timers run often enough. */
-    public void review(RaftCore core, GroupContext context, long nowNanos) {
+    public void review(CoreStatus core, GroupContext context, long nowNanos) {
         long timeoutNanos = core.slowdown() * context.options().electionTimeout().toNanos();
         long timeouts = (nowNanos - startNanos) / timeoutNanos;
         if (hasWarned || timeouts < TIMEOUTS_TO_WARN || context.refusal() != null) {
@@ -94,7 +94,7 @@ public final class LeaderlessPeriod {
     }
 
     /** A new group may wait for a rollout, and a replica may wait to be added. */
-    private static boolean expectsLeader(RaftCore core, @Nullable Configuration configuration) {
+    private static boolean expectsLeader(CoreStatus core, @Nullable Configuration configuration) {
         return !core.isPending()
                 && (configuration == null
                         ? core.foundingState().initialNodes().contains(core.self().node())
@@ -103,7 +103,7 @@ public final class LeaderlessPeriod {
 
     /** A replica that does not campaign hears from few others, and so goes by its connections. */
     private List<NodeId> missing(
-            RaftCore core,
+            CoreStatus core,
             GroupContext context,
             Configuration configuration,
             long nowNanos,

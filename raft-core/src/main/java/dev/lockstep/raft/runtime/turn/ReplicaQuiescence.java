@@ -66,7 +66,8 @@ public final class ReplicaQuiescence implements HostFailureDetector.QuiescentFol
             if (quiescent) {
                 connectionVersion = loop.peers().version();
                 register();
-                core.freeMemory(); // all entries are durable and unlikely to be read soon
+                core.controls()
+                        .freeMemory(); // all entries are durable and unlikely to be read soon
             } else {
                 unregister();
                 replayConnections();

@@ -24,7 +24,7 @@ class StateDigestTest {
                     "ElectionTimer.deadlineNanos"); // far, until it is near
 
     /** The digest reads the time through these references, so only their contents are altered. */
-    private static final Set<String> PATH_TO_CLOCK = Set.of("RaftCore.state", "RaftState.env");
+    private static final Set<String> PATH_TO_CLOCK = Set.of("CoreStatus.state", "RaftState.env");
 
     private final Set<String> altered = new TreeSet<>();
     private final Set<String> unseen = new TreeSet<>();
