@@ -1,8 +1,8 @@
 package dev.lockstep.raft.core;
 
+import dev.lockstep.raft.core.health.Readiness;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.role.Leader;
-import dev.lockstep.raft.core.state.Readiness;
 import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.InitialStore;
 import dev.lockstep.raft.model.NodeId;

@@ -3,7 +3,7 @@ package dev.lockstep.raft.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.HistoryWorld.Host;
-import dev.lockstep.raft.core.membership.Lineage;
+import dev.lockstep.raft.core.history.Lineage;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.FoundingState.Commands;
 import dev.lockstep.raft.message.FoundingState.Topic;

@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
-import dev.lockstep.raft.core.state.Health;
+import dev.lockstep.raft.core.health.Health;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.HeartbeatReply;

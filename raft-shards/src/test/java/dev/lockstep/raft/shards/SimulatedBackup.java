@@ -1,6 +1,6 @@
 package dev.lockstep.raft.shards;
 
-import dev.lockstep.raft.core.membership.Lineage;
+import dev.lockstep.raft.core.history.Lineage;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Founding;

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.core.autopilot;
 
-import dev.lockstep.raft.core.membership.WitnessBound;
+import dev.lockstep.raft.core.witness.WitnessBound;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.MembershipChange;

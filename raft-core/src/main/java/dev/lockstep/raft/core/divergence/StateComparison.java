@@ -2,11 +2,11 @@ package dev.lockstep.raft.core.divergence;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Effect.StatesCompared.Outcome;
+import dev.lockstep.raft.core.health.Health;
 import dev.lockstep.raft.core.log.Configurations;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.progress.ProgressTracker;
 import dev.lockstep.raft.core.state.Environment;
-import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.TermState;
 import dev.lockstep.raft.message.Standing;

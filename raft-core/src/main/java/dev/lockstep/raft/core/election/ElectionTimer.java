@@ -1,7 +1,7 @@
 package dev.lockstep.raft.core.election;
 
+import dev.lockstep.raft.core.health.ElectionBackoff;
 import dev.lockstep.raft.core.log.DurabilityTracker;
-import dev.lockstep.raft.core.state.ElectionBackoff;
 import dev.lockstep.raft.core.state.Environment;
 import org.jspecify.annotations.Nullable;
 

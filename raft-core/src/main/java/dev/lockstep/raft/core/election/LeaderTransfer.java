@@ -2,12 +2,12 @@ package dev.lockstep.raft.core.election;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.health.Health;
 import dev.lockstep.raft.core.log.CommitQueue;
 import dev.lockstep.raft.core.log.LogView;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.progress.Successors;
 import dev.lockstep.raft.core.state.Environment;
-import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;

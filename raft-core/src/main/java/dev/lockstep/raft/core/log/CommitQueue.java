@@ -1,8 +1,8 @@
 package dev.lockstep.raft.core.log;
 
 import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.health.Health;
 import dev.lockstep.raft.core.state.Environment;
-import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.LogPosition;

@@ -2,9 +2,9 @@ package dev.lockstep.raft.core.log;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.PersistToken;
+import dev.lockstep.raft.core.health.Health;
 import dev.lockstep.raft.core.state.BootstrapState;
 import dev.lockstep.raft.core.state.Environment;
-import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.TermState;
 import dev.lockstep.raft.model.Entry;

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.core.membership;
 
+import dev.lockstep.raft.core.witness.WitnessBound;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;

@@ -1,6 +1,6 @@
 /**
- * Membership changes, learner promotion, and replicas that are not members. Runs on the group's
- * core loop.
+ * Membership changes and learner promotion. A promotion waits for a comparison of {@code
+ * divergence}. Runs on the group's core loop.
  */
 @NullMarked
 package dev.lockstep.raft.core.membership;

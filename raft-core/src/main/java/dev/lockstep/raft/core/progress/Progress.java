@@ -1,9 +1,9 @@
 package dev.lockstep.raft.core.progress;
 
+import dev.lockstep.raft.core.health.Health;
+import dev.lockstep.raft.core.health.WriteLatency;
 import dev.lockstep.raft.core.log.IndexQueue;
 import dev.lockstep.raft.core.state.Environment;
-import dev.lockstep.raft.core.state.Health;
-import dev.lockstep.raft.core.state.WriteLatency;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.core.replication;
 
+import dev.lockstep.raft.core.health.Health;
 import dev.lockstep.raft.core.log.CommitQueue;
 import dev.lockstep.raft.core.log.Configurations;
 import dev.lockstep.raft.core.log.CorruptEntries;
@@ -8,7 +9,6 @@ import dev.lockstep.raft.core.log.LogTruncator;
 import dev.lockstep.raft.core.log.LogView;
 import dev.lockstep.raft.core.snapshot.SnapshotCatalog;
 import dev.lockstep.raft.core.state.Environment;
-import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.RoleTransitions;
 import dev.lockstep.raft.core.state.TermState;

@@ -10,6 +10,7 @@ import dev.lockstep.raft.core.state.BootstrapState;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.KnownLeader;
 import dev.lockstep.raft.core.state.Outbox;
+import dev.lockstep.raft.core.witness.WitnessReplication;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.FetchEntry;
 import dev.lockstep.raft.model.Entry;

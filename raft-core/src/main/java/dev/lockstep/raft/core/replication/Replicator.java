@@ -10,6 +10,7 @@ import dev.lockstep.raft.core.snapshot.SnapshotRole;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.TermState;
+import dev.lockstep.raft.core.witness.WitnessReplication;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.LogPosition;

@@ -1,6 +1,6 @@
 /**
- * Moves entries between replicas: appends, witness replication and the repair of corrupt entries.
- * Runs on the group's core loop.
+ * Moves entries between replicas: appends, and the repair of corrupt entries. Runs on the group's
+ * core loop.
  */
 @NullMarked
 package dev.lockstep.raft.core.replication;

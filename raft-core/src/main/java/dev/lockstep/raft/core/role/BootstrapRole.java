@@ -1,7 +1,7 @@
 package dev.lockstep.raft.core.role;
 
-import dev.lockstep.raft.core.membership.WitnessBound;
 import dev.lockstep.raft.core.state.Outbox;
+import dev.lockstep.raft.core.witness.WitnessBound;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Entry;

@@ -1,11 +1,11 @@
 package dev.lockstep.raft.core.role;
 
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.health.Health;
 import dev.lockstep.raft.core.log.LogView;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.progress.ProgressTracker;
 import dev.lockstep.raft.core.state.Environment;
-import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.TermState;
 import dev.lockstep.raft.message.AppendAccepted;

@@ -1,9 +1,9 @@
 package dev.lockstep.raft.core.role;
 
-import dev.lockstep.raft.core.election.ReachRelay;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.placement.ReachRelay;
 import dev.lockstep.raft.core.read.ReadHandler;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.FoundingState;

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.backup;
 
-import dev.lockstep.raft.core.membership.Lineage;
+import dev.lockstep.raft.core.history.Lineage;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.RecoveredReplica;
 import java.util.List;

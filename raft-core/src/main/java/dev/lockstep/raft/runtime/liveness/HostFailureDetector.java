@@ -8,7 +8,6 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
-import dev.lockstep.raft.runtime.monitor.LinkMonitor;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.RaftListener;
 import java.util.ArrayList;

@@ -1,4 +1,7 @@
-/** Detects the failure of the hosts that lead quiescent groups, which send no heartbeats. */
+/**
+ * Measures the delays of peers and links, which stretch timeouts, and detects the failure of the
+ * hosts that lead quiescent groups.
+ */
 @NullMarked
 package dev.lockstep.raft.runtime.liveness;
 

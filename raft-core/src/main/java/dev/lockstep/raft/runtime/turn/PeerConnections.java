@@ -1,7 +1,7 @@
 package dev.lockstep.raft.runtime.turn;
 
 import dev.lockstep.raft.model.NodeId;
-import dev.lockstep.raft.runtime.monitor.PeerDelays;
+import dev.lockstep.raft.runtime.liveness.PeerDelays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -4,6 +4,7 @@ import static dev.lockstep.raft.core.CoreProbe.id;
 import static dev.lockstep.raft.core.CoreProbe.witness;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.core.witness.WitnessBound;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;

@@ -31,8 +31,7 @@ class ElectionStormTest {
     private final List<StarvedHost> hosts = new ArrayList<>();
 
     @AutoClose
-    private final LoggedLines log =
-            new LoggedLines("dev.lockstep.raft.runtime.monitor", Level.WARN);
+    private final LoggedLines log = new LoggedLines("dev.lockstep.raft.runtime", Level.WARN);
 
     private void start(int coreLoops) throws IOException {
         start(coreLoops, 7);

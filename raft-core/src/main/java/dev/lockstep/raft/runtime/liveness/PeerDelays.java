@@ -1,4 +1,4 @@
-package dev.lockstep.raft.runtime.monitor;
+package dev.lockstep.raft.runtime.liveness;
 
 import dev.lockstep.raft.core.CoreStatus;
 import dev.lockstep.raft.model.Configuration;

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.core.election;
+package dev.lockstep.raft.core.placement;
 
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.progress.ProgressTracker;

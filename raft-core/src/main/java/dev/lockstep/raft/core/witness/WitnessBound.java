@@ -1,4 +1,4 @@
-package dev.lockstep.raft.core.membership;
+package dev.lockstep.raft.core.witness;
 
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.ReplicaId;

@@ -1,7 +1,8 @@
-package dev.lockstep.raft.core.state;
+package dev.lockstep.raft.core.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.RecoveredReplica;

@@ -1,8 +1,8 @@
-package dev.lockstep.raft.core.replication;
+package dev.lockstep.raft.core.witness;
 
+import dev.lockstep.raft.core.health.DiskMonitor;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.progress.ProgressTracker;
-import dev.lockstep.raft.core.state.DiskMonitor;
 import dev.lockstep.raft.core.state.Environment;
 
 /**

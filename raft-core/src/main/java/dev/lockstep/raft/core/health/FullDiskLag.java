@@ -1,4 +1,4 @@
-package dev.lockstep.raft.core.state;
+package dev.lockstep.raft.core.health;
 
 /**
  * Tracks whether a full disk keeps this replica from serving linearizable reads. A read needs every

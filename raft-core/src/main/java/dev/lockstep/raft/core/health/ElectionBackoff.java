@@ -1,4 +1,6 @@
-package dev.lockstep.raft.core.state;
+package dev.lockstep.raft.core.health;
+
+import dev.lockstep.raft.core.state.Environment;
 
 /**
  * Lengthens elections whose votes take too long. A vote is synced first by the candidate and then

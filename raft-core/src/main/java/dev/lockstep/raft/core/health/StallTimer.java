@@ -1,4 +1,4 @@
-package dev.lockstep.raft.core.state;
+package dev.lockstep.raft.core.health;
 
 /** Measures how long a queue of requests has made no progress. Requests complete in order. */
 public final class StallTimer {

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.core.election;
+package dev.lockstep.raft.core.placement;
 
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.message.ReachProbe;

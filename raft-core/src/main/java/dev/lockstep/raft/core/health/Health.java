@@ -1,5 +1,6 @@
-package dev.lockstep.raft.core.state;
+package dev.lockstep.raft.core.health;
 
+import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.message.Standing;
 
 /**

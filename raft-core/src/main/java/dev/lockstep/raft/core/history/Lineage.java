@@ -1,4 +1,4 @@
-package dev.lockstep.raft.core.membership;
+package dev.lockstep.raft.core.history;
 
 import java.util.UUID;
 

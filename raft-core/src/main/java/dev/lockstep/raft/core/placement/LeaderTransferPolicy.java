@@ -1,14 +1,14 @@
-package dev.lockstep.raft.core.election;
+package dev.lockstep.raft.core.placement;
 
+import dev.lockstep.raft.core.health.DiskMonitor;
+import dev.lockstep.raft.core.health.Health;
+import dev.lockstep.raft.core.health.TransferBackoff;
 import dev.lockstep.raft.core.log.CommitQueue;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.progress.ProgressTracker;
 import dev.lockstep.raft.core.progress.Successors;
-import dev.lockstep.raft.core.state.DiskMonitor;
 import dev.lockstep.raft.core.state.Environment;
-import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.core.state.Outbox;
-import dev.lockstep.raft.core.state.TransferBackoff;
 import dev.lockstep.raft.model.NodeId;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.core.replication;
+package dev.lockstep.raft.core.witness;
 
 import dev.lockstep.raft.core.log.CommitQueue;
 import dev.lockstep.raft.core.log.Configurations;
@@ -89,12 +89,12 @@ public final class WitnessReplication {
     }
 
     /** Returns the last index that may be sent to the follower now. */
-    long end(Progress follower) {
+    public long end(Progress follower) {
         return follower.replica.isWitness() ? limit : log.lastIndex();
     }
 
     /** Returns the entries in the form that the follower stores. */
-    static List<Entry> entriesFor(Progress follower, List<Entry> entries) {
+    public static List<Entry> entriesFor(Progress follower, List<Entry> entries) {
         assert entries.stream().noneMatch(WitnessReplication::isPosition)
                 : "the leader has entries without payloads: " + entries;
         if (!follower.replica.isWitness()) {
@@ -107,7 +107,7 @@ public final class WitnessReplication {
         return positions;
     }
 
-    static boolean isPosition(Entry entry) {
+    public static boolean isPosition(Entry entry) {
         return entry.kind() == EntryKind.POSITION;
     }
 

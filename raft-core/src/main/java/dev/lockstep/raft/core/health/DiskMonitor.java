@@ -1,4 +1,6 @@
-package dev.lockstep.raft.core.state;
+package dev.lockstep.raft.core.health;
+
+import dev.lockstep.raft.core.state.Environment;
 
 /**
  * Times this replica's writes, to detect a disk that is stalled or persistently slow. It judges by

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.core.membership;
+package dev.lockstep.raft.core.history;
 
 import dev.lockstep.raft.core.log.Configurations;
 import dev.lockstep.raft.core.state.BootstrapState;

@@ -1,4 +1,6 @@
-package dev.lockstep.raft.core.state;
+package dev.lockstep.raft.core.health;
+
+import dev.lockstep.raft.core.state.Environment;
 
 /**
  * Estimates how long requests would wait if this replica became the leader now. A replica can have

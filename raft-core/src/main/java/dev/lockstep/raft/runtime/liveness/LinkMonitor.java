@@ -1,4 +1,4 @@
-package dev.lockstep.raft.runtime.monitor;
+package dev.lockstep.raft.runtime.liveness;
 
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.model.NodeId;

@@ -1,7 +1,8 @@
-package dev.lockstep.raft.core.membership;
+package dev.lockstep.raft.core.history;
 
 import dev.lockstep.raft.core.log.CommandTracker;
 import dev.lockstep.raft.core.log.Configurations;
+import dev.lockstep.raft.core.membership.NonMembers;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.snapshot.SnapshotRole;
 import dev.lockstep.raft.core.state.BootstrapState;

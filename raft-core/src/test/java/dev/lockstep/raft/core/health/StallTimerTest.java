@@ -1,4 +1,4 @@
-package dev.lockstep.raft.core.state;
+package dev.lockstep.raft.core.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.core.state;
+package dev.lockstep.raft.core.history;
 
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.ReplicaId;

@@ -1,10 +1,10 @@
-package dev.lockstep.raft.core.election;
+package dev.lockstep.raft.core.witness;
 
+import dev.lockstep.raft.core.health.TransferBackoff;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.progress.ProgressTracker;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.Outbox;
-import dev.lockstep.raft.core.state.TransferBackoff;
 import dev.lockstep.raft.message.ReachProbe;
 import dev.lockstep.raft.model.NodeId;
 import java.util.Map;

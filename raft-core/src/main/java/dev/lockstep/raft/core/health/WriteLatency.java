@@ -1,4 +1,4 @@
-package dev.lockstep.raft.core.state;
+package dev.lockstep.raft.core.health;
 
 /**
  * Measures how long writes take to become durable, by timing one at a time. Writes have increasing
