@@ -84,23 +84,6 @@ public final class Follower extends RoleState {
     }
 
     @Override
-    public long deadlineNanos() {
-        if (quiescent) {
-            return Environment.NO_DEADLINE;
-        }
-        long next = Math.min(timer.deadlineNanos(), announcer.deadlineNanos());
-        if (state.hasRepair()) {
-            next = Math.min(next, state.repair().deadlineNanos());
-        }
-        return Math.min(next, earlyCampaignNanos);
-    }
-
-    @Override
-    public void onTimeoutsChanged() {
-        timer.restart();
-    }
-
-    @Override
     public void onEnter() {
         earlyCampaignNanos =
                 state.knownLeader.hasHint()
@@ -114,154 +97,7 @@ public final class Follower extends RoleState {
         }
     }
 
-    @Override
-    public void onHostsResponded() {
-        if (isSoleVoter()) {
-            timer.expedite();
-        }
-    }
-
-    private boolean isSoleVoter() {
-        Membership membership = state.configurations.membership();
-        return !membership.isJoint() && membership.voters().equals(List.of(state.env.self()));
-    }
-
-    @Override
-    void expediteElection() {
-        timer.expedite();
-        firstElection = true;
-    }
-
-    @Override
-    public void onDisconnected(NodeId peer) {
-        if (state.knownLeader.hint().disconnected(peer)) {
-            earlyCampaignNanos = state.knownLeader.hint().drawCampaignNanos();
-        }
-    }
-
-    @Override
-    public void onNotListening(NodeId peer) {
-        if (state.knownLeader.hint().notListening(peer)) {
-            earlyCampaignNanos = state.knownLeader.hint().drawCampaignNanos();
-        }
-    }
-
-    @Override
-    public void onConnected(NodeId peer) {
-        announcer.expedite();
-    }
-
-    @Override
-    public void onDeadline() {
-        if (announcer.deadlineNanos() <= state.env.now()) {
-            announcer.announce();
-        }
-        if (state.hasRepair() && state.repair().deadlineNanos() <= state.env.now()) {
-            state.repair().requestCopies();
-        }
-        if (earlyCampaignNanos <= state.env.now()) {
-            earlyCampaignNanos = Environment.NO_DEADLINE;
-            if (!state.knownLeader.hint().isActive()) {
-                earlyCampaignNanos = state.knownLeader.hint().drawCampaignNanos();
-            } else if (!state.promises.isActive() && !state.corrupt.exist()) {
-                state.knownLeader.hint().campaignedEarly();
-                campaign();
-                return;
-            }
-        }
-        if (timer.deadlineNanos() > state.env.now()) {
-            return;
-        }
-        if (state.promises.isActive()) {
-            timer.postpone(state.promises.untilNanos());
-            return;
-        }
-        timer.restart();
-        campaign();
-    }
-
-    /** Waits for heartbeats that may be behind the data now arriving. Gives no lease promise. */
-    @Override
-    public void onSlowLink(Event.SlowLink link) {
-        ReplicaId leader = state.knownLeader.replica();
-        if (leader != null
-                && leader.node().equals(link.peer())
-                && link.inboundNanos() >= state.env.electionTimeoutNanos() / 2) {
-            state.knownLeader.assumeHeard();
-            timer.postpone(state.env.now() + state.env.electionTimeoutNanos() / 2);
-        }
-    }
-
-    @Override
-    public void onProcessPause() {
-        timer.restartSoon();
-    }
-
-    private void campaign() {
-        if (state.histories.defersElection()) {
-            return;
-        }
-        if (state.abstainsFrom(state.env.self(), state.log.last())) {
-            forgetLeader();
-            return;
-        }
-        if (state.corrupt.exist()) {
-            forgetLeader(); // a silent leader cannot help with the repair
-            return; // a leader could not replicate entries that it cannot read
-        }
-        if (yieldsToOthers()) {
-            timer.postpone(state.env.now() + state.env.heartbeatNanos()); // the restore may end
-            forgetLeader();
-            return;
-        }
-        if (state.configurations.mayCampaign(state.env.self(), state.commits.committed())) {
-            roles.become(
-                    firstElection
-                            ? Candidate.first(state, roles)
-                            : Candidate.forPreVote(state, roles));
-        } else {
-            forgetLeader();
-            if (announcer.isMember()) {
-                announcer.announce(); // an unserved learner may have been removed
-            }
-        }
-    }
-
-    /**
-     * Returns whether to leave the election to voters that can serve. The wait outlasts their
-     * timers, and then ends, because no other voter may be able to win.
-     */
-    private boolean yieldsToOthers() {
-        if (!(state.health.readiness.isRestoring() || state.health.differs())
-                || state.configurations.membership().voters().size() <= 1) {
-            return false;
-        }
-        long untilNanos = state.env.now() + timer.longestNanos() + state.env.heartbeatNanos();
-        yieldUntilNanos = Math.min(yieldUntilNanos, untilNanos);
-        return state.env.now() < yieldUntilNanos;
-    }
-
-    /** A replica that cannot campaign must still stop sending requests to a dead leader. */
-    private void forgetLeader() {
-        if (!state.knownLeader.isHeard()) {
-            state.knownLeader.forget();
-        }
-    }
-
-    @Override
-    public void onPreVoteGranted(ReplicaId candidate, LogPosition last) {
-        if (earlyCampaignNanos != Environment.NO_DEADLINE) {
-            earlyCampaignNanos = state.knownLeader.hint().drawDeferredNanos();
-        }
-    }
-
-    @Override
-    public void onVoteGranted() {
-        earlyCampaignNanos = Environment.NO_DEADLINE; // after a split vote, the candidates retry
-        state.health.elections.voted(state.terms.isDurable());
-        timer.restart();
-        timer.extendBy(state.health.elections);
-    }
+    // ---- appends ----
 
     @Override
     public void onMessage(ReplicaId from, Message message) {
@@ -325,6 +161,36 @@ public final class Follower extends RoleState {
         }
     }
 
+    private void hear(ReplicaId from) {
+        if (!state.knownLeader.isHeard()) {
+            state.health.readiness.contactResumed();
+        }
+        yieldUntilNanos = Environment.NO_DEADLINE;
+        if (state.knownLeader.heard(from)) {
+            state.health.elections.leaderElected();
+            timer.restart();
+            earlyCampaignNanos =
+                    state.knownLeader.hasHint()
+                            ? state.knownLeader.hint().drawCampaignNanos()
+                            : Environment.NO_DEADLINE;
+        }
+    }
+
+    @Override
+    public void onDurable() {
+        state.health.elections.persisted(state.terms.isDurable());
+    }
+
+    @Override
+    public boolean awaitsDisk() {
+        return state.health.elections.awaitsDisk();
+    }
+
+    @Override
+    public void beforeDrain() {
+        appends.acknowledge();
+    }
+
     void installed(long index) {
         appends.installed(index, state.knownLeader.replica());
     }
@@ -332,6 +198,24 @@ public final class Follower extends RoleState {
     @Override
     public void acknowledgeAgain() {
         appends.acknowledgeAgain(state.knownLeader.replica());
+    }
+
+    // ---- heartbeats ----
+
+    private void onHeartbeat(ReplicaId from, Heartbeat heartbeat) {
+        if (isReverted(heartbeat.commit())) {
+            return;
+        }
+        hear(from);
+        if (!from.equals(state.knownLeader.replica())) {
+            return; // a promise to a resigned leader would only delay the election
+        }
+        state.knownLeader.cutOff(heartbeat.cutOff());
+        appends.commitTo(heartbeat.commit());
+        // A promise would keep a witness from voting for the site to which its leader yields.
+        boolean freed = heartbeat.cutOff() && state.env.self().isWitness();
+        long promiseNanos = freed ? 0 : state.promises.give();
+        state.outbox.send(from, state.heartbeatReply(heartbeat.round(), promiseNanos));
     }
 
     /**
@@ -362,23 +246,201 @@ public final class Follower extends RoleState {
         return reverted;
     }
 
-    private void onHeartbeat(ReplicaId from, Heartbeat heartbeat) {
-        if (isReverted(heartbeat.commit())) {
-            return;
+    // ---- campaigning ----
+
+    @Override
+    public long deadlineNanos() {
+        if (quiescent) {
+            return Environment.NO_DEADLINE;
         }
-        hear(from);
-        if (!from.equals(state.knownLeader.replica())) {
-            return; // a promise to a resigned leader would only delay the election
+        long next = Math.min(timer.deadlineNanos(), announcer.deadlineNanos());
+        if (state.hasRepair()) {
+            next = Math.min(next, state.repair().deadlineNanos());
         }
-        state.knownLeader.cutOff(heartbeat.cutOff());
-        appends.commitTo(heartbeat.commit());
-        // A promise would keep a witness from voting for the site to which its leader yields.
-        boolean freed = heartbeat.cutOff() && state.env.self().isWitness();
-        long promiseNanos = freed ? 0 : state.promises.give();
-        state.outbox.send(from, state.heartbeatReply(heartbeat.round(), promiseNanos));
+        return Math.min(next, earlyCampaignNanos);
     }
 
-    // ---- quiescence ----
+    @Override
+    public void onDeadline() {
+        if (announcer.deadlineNanos() <= state.env.now()) {
+            announcer.announce();
+        }
+        if (state.hasRepair() && state.repair().deadlineNanos() <= state.env.now()) {
+            state.repair().requestCopies();
+        }
+        if (earlyCampaignNanos <= state.env.now()) {
+            earlyCampaignNanos = Environment.NO_DEADLINE;
+            if (!state.knownLeader.hint().isActive()) {
+                earlyCampaignNanos = state.knownLeader.hint().drawCampaignNanos();
+            } else if (!state.promises.isActive() && !state.corrupt.exist()) {
+                state.knownLeader.hint().campaignedEarly();
+                campaign();
+                return;
+            }
+        }
+        if (timer.deadlineNanos() > state.env.now()) {
+            return;
+        }
+        if (state.promises.isActive()) {
+            timer.postpone(state.promises.untilNanos());
+            return;
+        }
+        timer.restart();
+        campaign();
+    }
+
+    private void campaign() {
+        if (state.histories.defersElection()) {
+            return;
+        }
+        if (state.abstainsFrom(state.env.self(), state.log.last())) {
+            forgetLeader();
+            return;
+        }
+        if (state.corrupt.exist()) {
+            forgetLeader(); // a silent leader cannot help with the repair
+            return; // a leader could not replicate entries that it cannot read
+        }
+        if (yieldsToOthers()) {
+            timer.postpone(state.env.now() + state.env.heartbeatNanos()); // the restore may end
+            forgetLeader();
+            return;
+        }
+        if (state.configurations.mayCampaign(state.env.self(), state.commits.committed())) {
+            roles.become(
+                    firstElection
+                            ? Candidate.first(state, roles)
+                            : Candidate.forPreVote(state, roles));
+        } else {
+            forgetLeader();
+            if (announcer.isMember()) {
+                announcer.announce(); // an unserved learner may have been removed
+            }
+        }
+    }
+
+    @Override
+    public void onPreVoteGranted(ReplicaId candidate, LogPosition last) {
+        if (earlyCampaignNanos != Environment.NO_DEADLINE) {
+            earlyCampaignNanos = state.knownLeader.hint().drawDeferredNanos();
+        }
+    }
+
+    @Override
+    public void onVoteGranted() {
+        earlyCampaignNanos = Environment.NO_DEADLINE; // after a split vote, the candidates retry
+        state.health.elections.voted(state.terms.isDurable());
+        timer.restart();
+        timer.extendBy(state.health.elections);
+    }
+
+    private boolean isSoleVoter() {
+        Membership membership = state.configurations.membership();
+        return !membership.isJoint() && membership.voters().equals(List.of(state.env.self()));
+    }
+
+    /** A replica that cannot campaign must still stop sending requests to a dead leader. */
+    private void forgetLeader() {
+        if (!state.knownLeader.isHeard()) {
+            state.knownLeader.forget();
+        }
+    }
+
+    @Override
+    public void onTimeoutsChanged() {
+        timer.restart();
+    }
+
+    // ---- reads ----
+
+    @Override
+    public void onRead(Ticket ticket, boolean byLease) {
+        ReplicaId leader = state.knownLeader.replica();
+        if (leader == null) {
+            super.onRead(ticket, byLease);
+        } else {
+            state.outbox.send(
+                    leader, new RequestReadIndex(state.terms.current(), ticket.id(), byLease));
+        }
+    }
+
+    private void onReadIndexReply(ReadIndexReply reply) {
+        if (!reply.granted()) {
+            state.outbox.add(new Effect.ReadRefused(reply.id()));
+            return;
+        }
+        state.health.fullDiskLag.committed(reply.index());
+        // The read index is committed; adopting it avoids waiting for the next heartbeat.
+        appends.onReadIndex(reply.index());
+        state.outbox.add(new Effect.ReadReady(reply.id(), reply.index()));
+    }
+
+    // ---- extension: earlier and later elections ----
+
+    @Override
+    void expediteElection() {
+        timer.expedite();
+        firstElection = true;
+    }
+
+    @Override
+    public void onHostsResponded() {
+        if (isSoleVoter()) {
+            timer.expedite();
+        }
+    }
+
+    /**
+     * Returns whether to leave the election to voters that can serve. The wait outlasts their
+     * timers, and then ends, because no other voter may be able to win.
+     */
+    private boolean yieldsToOthers() {
+        if (!(state.health.readiness.isRestoring() || state.health.differs())
+                || state.configurations.membership().voters().size() <= 1) {
+            return false;
+        }
+        long untilNanos = state.env.now() + timer.longestNanos() + state.env.heartbeatNanos();
+        yieldUntilNanos = Math.min(yieldUntilNanos, untilNanos);
+        return state.env.now() < yieldUntilNanos;
+    }
+
+    @Override
+    public void onDisconnected(NodeId peer) {
+        if (state.knownLeader.hint().disconnected(peer)) {
+            earlyCampaignNanos = state.knownLeader.hint().drawCampaignNanos();
+        }
+    }
+
+    @Override
+    public void onNotListening(NodeId peer) {
+        if (state.knownLeader.hint().notListening(peer)) {
+            earlyCampaignNanos = state.knownLeader.hint().drawCampaignNanos();
+        }
+    }
+
+    @Override
+    public void onConnected(NodeId peer) {
+        announcer.expedite();
+    }
+
+    /** Waits for heartbeats that may be behind the data now arriving. Gives no lease promise. */
+    @Override
+    public void onSlowLink(Event.SlowLink link) {
+        ReplicaId leader = state.knownLeader.replica();
+        if (leader != null
+                && leader.node().equals(link.peer())
+                && link.inboundNanos() >= state.env.electionTimeoutNanos() / 2) {
+            state.knownLeader.assumeHeard();
+            timer.postpone(state.env.now() + state.env.electionTimeoutNanos() / 2);
+        }
+    }
+
+    @Override
+    public void onProcessPause() {
+        timer.restartSoon();
+    }
+
+    // ---- extension: quiescence ----
 
     /** Quiesces if this replica is idle and has persisted and applied the leader's whole log. */
     private void onRequestSleep(ReplicaId from, RequestSleep request) {
@@ -445,52 +507,7 @@ public final class Follower extends RoleState {
         }
     }
 
-    @Override
-    public void onDurable() {
-        state.health.elections.persisted(state.terms.isDurable());
-    }
-
-    @Override
-    public boolean awaitsDisk() {
-        return state.health.elections.awaitsDisk();
-    }
-
-    private void hear(ReplicaId from) {
-        if (!state.knownLeader.isHeard()) {
-            state.health.readiness.contactResumed();
-        }
-        yieldUntilNanos = Environment.NO_DEADLINE;
-        if (state.knownLeader.heard(from)) {
-            state.health.elections.leaderElected();
-            timer.restart();
-            earlyCampaignNanos =
-                    state.knownLeader.hasHint()
-                            ? state.knownLeader.hint().drawCampaignNanos()
-                            : Environment.NO_DEADLINE;
-        }
-    }
-
-    @Override
-    public void onRead(Ticket ticket, boolean byLease) {
-        ReplicaId leader = state.knownLeader.replica();
-        if (leader == null) {
-            super.onRead(ticket, byLease);
-        } else {
-            state.outbox.send(
-                    leader, new RequestReadIndex(state.terms.current(), ticket.id(), byLease));
-        }
-    }
-
-    private void onReadIndexReply(ReadIndexReply reply) {
-        if (!reply.granted()) {
-            state.outbox.add(new Effect.ReadRefused(reply.id()));
-            return;
-        }
-        state.health.fullDiskLag.committed(reply.index());
-        // The read index is committed; adopting it avoids waiting for the next heartbeat.
-        appends.onReadIndex(reply.index());
-        state.outbox.add(new Effect.ReadReady(reply.id(), reply.index()));
-    }
+    // ---- extension: state comparison ----
 
     @Override
     public void onStateHash(StateHash hash) {
@@ -498,10 +515,5 @@ public final class Follower extends RoleState {
         if (leader != null) {
             state.outbox.send(leader, report(hash));
         }
-    }
-
-    @Override
-    public void beforeDrain() {
-        appends.acknowledge();
     }
 }

@@ -150,11 +150,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         return followers;
     }
 
-    public WitnessReplication witnesses() {
-        return witnesses;
-    }
-
-    // ---- leadership ----
+    // ---- the start of the term ----
 
     @Override
     public void onEnter() {
@@ -168,94 +164,208 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         append(EntryKind.NO_OP, Payload.EMPTY);
     }
 
+    // ---- proposing and appending ----
+
+    /**
+     * Appends a proposal and returns null, or returns why not.
+     *
+     * @param isUrgent whether it is a keep-alive, which may exceed the limits slightly
+     */
+    public @Nullable Refusal propose(EntryKind kind, Payload payload, boolean isUrgent) {
+        if (!appendsProposals()) {
+            return Refusal.NO_LEADER; // it is retried at the successor, or here if that fails
+        }
+        if (state.disk.refusesProposals()) {
+            return Refusal.DISK_FULL;
+        }
+        long allowanceBytes = isUrgent ? Allowance.bytes(state.env.options()) : 0;
+        if (isOverloadedBy((long) Entry.OVERHEAD_BYTES + payload.size() - allowanceBytes)) {
+            return Refusal.OVERLOADED;
+        }
+        append(kind, payload);
+        return null;
+    }
+
+    /**
+     * Returns whether proposals are appended now. A leader whose state differs takes none, because
+     * their results would be its own.
+     */
+    public boolean appendsProposals() {
+        return !defersProposals() && !state.health.differs();
+    }
+
+    private boolean isOverloadedBy(long weight) {
+        long unapplied = state.commits.unappliedBytes();
+        return state.disk.isAtLimit()
+                || BacklogLimits.areExceeded(
+                        state.env.options(), uncommittedBytes, unapplied, weight);
+    }
+
     @Override
-    void onLeave() {
-        for (Ticket read : reads.abandon()) {
-            super.onRead(read, false);
+    public Entry append(EntryKind kind, Payload payload) {
+        long timestamp = Math.max(state.log.newestTimestampMillis(), state.env.logMillis());
+        Entry entry =
+                new Entry(
+                        state.terms.current(), state.log.lastIndex() + 1, kind, timestamp, payload);
+        state.log.append(entry);
+        state.disk.appended(entry.weightBytes());
+        uncommittedBytes += entry.weightBytes();
+        int every = state.env.options().compareStateEvery();
+        if (every > 0 && entry.index() % every == 0 && kind != EntryKind.COMPARE_STATE) {
+            // At the same indexes in every term.
+            append(EntryKind.COMPARE_STATE, ComparisonKind.BY_INDEX.payload());
         }
-        if (transfer != null && state.terms.current() == term) {
-            transfer.abort(); // a later term would suggest that the target took over
+        return entry;
+    }
+
+    public long uncommittedBytes() {
+        return uncommittedBytes;
+    }
+
+    // ---- replication ----
+
+    @Override
+    public void beforeDrain() {
+        runPostponed();
+        if (reconfiguration.advance()) {
+            return;
         }
-        for (Event event : quiescence.takePostponed(true)) {
-            if (event instanceof Event.Transfer asked) {
-                super.onTransfer(asked.id(), asked.target());
-            } else if (event instanceof Event.ChangeMembership asked) {
-                super.onChangeMembership(asked);
+        if (readHandler.startRound()) {
+            sendHeartbeats(Progress.OMIT_NONE);
+        }
+        readHandler.completeReads(); // a new membership may need fewer responses
+        if (!isYielding()) {
+            witnesses.updateLimit();
+        }
+        if (state.env.mayDeferAppends() && isIdle() && !witnesses.areNeeded() && !awaitsDisk()) {
+            replicator.replicateToQuorum();
+        } else {
+            replicator.replicate();
+        }
+        replicator.announceCommit();
+        if (transfer != null && transfer.advance(reconfiguration.hasPendingRequest())) {
+            askToCampaign(transfer.target());
+        }
+    }
+
+    @Override
+    public void onMessage(ReplicaId from, Message message) {
+        if (message instanceof ForwardProposal) {
+            noteClient(from);
+        } else if (message instanceof StateReport report) {
+            onReport(from, report);
+        } else if (message instanceof RequestReadIndex request) {
+            noteClient(from);
+            onRead(new Ticket(from, request.id()), request.byLease());
+        } else if (message instanceof AppendEntries
+                || message instanceof Heartbeat
+                || message instanceof RequestSleep
+                || message instanceof InstallSnapshot
+                || message instanceof InstallPosition) {
+            roles.halt(
+                    new Fault(
+                            Fault.Code.BUG,
+                            from
+                                    + " and "
+                                    + state.env.self()
+                                    + " both lead in term "
+                                    + state.terms.current()
+                                    + ". A voter has voted twice, so committed entries may be "
+                                    + "lost. This replica has stopped; compare the members' "
+                                    + "logs and files before continuing."));
+        } else {
+            // Responses from untracked replicas, including earlier incarnations, are ignored.
+            Progress follower = followers.of(from);
+            if (follower != null) {
+                onResponse(follower, message);
             }
         }
     }
+
+    private void onResponse(Progress follower, Message message) {
+        follower.heard(state.env.now());
+        if (message instanceof AppendAccepted accepted) {
+            follower.health(accepted.stalledMillis());
+            if (accepted.match() <= state.log.lastIndex()) {
+                if (accepted.match() > follower.match()) {
+                    follower.trails(accepted.match() <= state.commits.committed());
+                }
+                follower.accepted(accepted.match(), state.env.now());
+                advanceCommit();
+            }
+        } else if (message instanceof AppendRejected rejected) {
+            follower.rejected(rejected.previous(), state.log.agreement(rejected.hint()));
+        } else if (message instanceof HeartbeatReply reply) {
+            follower.confirmed(Math.min(reply.round(), reads.round()));
+            followers.responded(follower, reply.round());
+            leases.promised(follower, reply);
+            follower.health(reply.stalledMillis());
+            follower.priority(reply.priority());
+            reconfiguration.learners.onHeartbeatReply(follower.replica);
+            readHandler.completeReads();
+        } else if (message instanceof SleepReply reply) {
+            quiescence.onReply(follower, reply);
+        }
+    }
+
+    @Override
+    public void onUnsent(ReplicaId to, AppendEntries append) {
+        Progress follower = followers.of(to);
+        if (follower != null && append.term() == term) {
+            follower.unsent(append.previous().index() + 1);
+        }
+    }
+
+    @Override
+    public void onLoaded(long from, List<Entry> entries) {
+        replicator.loaded(from, entries);
+    }
+
+    // ---- commit ----
+
+    @Override
+    public void onDurable() {
+        advanceCommit();
+    }
+
+    /**
+     * Commits the highest entry of this term that a quorum has persisted (§3.6.2). The leader's
+     * disk counts like any other.
+     */
+    private void advanceCommit() {
+        if (state.commits.committed() == state.log.lastIndex() || !followers.mayCommitMore()) {
+            return;
+        }
+        long held = followers.reached(state.disk.durableIndex(), Progress::match);
+        long committed = state.commits.committed();
+        if (held > committed && state.log.termAt(held) == state.terms.current()) {
+            state.commits.commitTo(held);
+            for (long index = committed + 1; index <= held; index++) {
+                if (state.log.termAt(index) == state.terms.current()) {
+                    uncommittedBytes -= state.log.bytes(index, index);
+                }
+            }
+        }
+    }
+
+    /**
+     * True if a commit waits only for the local disk, or if witnesses are needed: they are sent
+     * only what is durable here.
+     */
+    @Override
+    public boolean awaitsDisk() {
+        return state.disk.durableIndex() < state.log.lastIndex()
+                && (witnesses.areNeeded()
+                        || (followers.mayCommitMore()
+                                && followers.reached(state.log.lastIndex(), Progress::match)
+                                        > state.commits.committed()));
+    }
+
+    // ---- heartbeats ----
 
     @Override
     public long deadlineNanos() {
         return quiescence.isQuiescent() ? Environment.NO_DEADLINE : nextHeartbeatNanos;
-    }
-
-    @Override
-    public void onTimeoutsChanged() {
-        followers.resetSilence();
-        onHeartbeatDue();
-    }
-
-    @Override
-    public void onHeartbeatDue() {
-        nextHeartbeatNanos = state.env.now();
-    }
-
-    @Override
-    public boolean isQuiescent() {
-        return quiescence.isQuiescent();
-    }
-
-    @Override
-    public boolean isQuiescentWithout(NodeId host) {
-        return quiescence.isQuiescent() && quiescence.leavesOut(host);
-    }
-
-    @Override
-    public long heldByAll(long index) {
-        long held = index;
-        long since = state.env.now() - state.env.electionTimeoutNanos();
-        List<Progress> all = followers.all();
-        for (int i = 0; i < all.size(); i++) {
-            Progress follower = all.get(i);
-            if (follower.heardNanos() >= since) { // a dead host must not pin entries in memory
-                held = Math.min(held, follower.match());
-            }
-        }
-        return held;
-    }
-
-    @Override
-    public boolean reachesQuorum(Predicate<NodeId> hosts) {
-        return followers.reachesQuorum(hosts);
-    }
-
-    @Override
-    public void onActivity(@Nullable ReplicaId by, boolean byClient) {
-        if (quiescence.onActivity(byClient)) {
-            nextHeartbeatNanos = state.env.now();
-        }
-    }
-
-    /** Returns whether no transfer, read or membership change is pending. */
-    public boolean isIdle() {
-        return transfer == null && reads.isEmpty() && reconfiguration.isIdle();
-    }
-
-    /**
-     * Returns whether neither this replica nor, as far as is known, a follower has pending work.
-     */
-    boolean isSettled() {
-        long last = state.log.lastIndex();
-        return state.commits.applied() == last
-                && state.disk.durableIndex() == last
-                && !state.health.isDraining() // keeps looking for a successor
-                && state.health.isIdle()
-                && state.snapshotsAreIdle()
-                && isIdle()
-                && !transferPolicy.isSurveying()
-                && !isYielding()
-                && followers.areSettled();
     }
 
     @Override
@@ -308,39 +418,6 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         reconfiguration.onHeartbeat();
     }
 
-    private void updateTiebreak() {
-        if (!state.env.sharesLeadership()
-                || !state.configurations.membership().hasWitnesses()
-                || witnesses.areNeeded()) {
-            tiebreak = null;
-            return;
-        }
-        if (tiebreak == null) {
-            tiebreak = new SiteTiebreak(state.env, state.outbox, state.health.transfers, followers);
-        }
-        tiebreak.onHeartbeat();
-    }
-
-    private boolean isYielding() {
-        return tiebreak != null && tiebreak.isYielding();
-    }
-
-    /** Sheds load from overloaded hosts, but stays within the timeout of a healthy follower. */
-    private long heartbeatIntervalNanos() {
-        long interval = state.env.heartbeatNanos();
-        long longest = Math.max(interval, state.env.electionTimeoutNanos() / 2);
-        return Math.min(state.env.slowdown() * interval, longest);
-    }
-
-    /** An omitted heartbeat can leave a follower without a message for one more interval. */
-    private boolean mayOmitHeartbeats() {
-        long interval = state.env.heartbeatNanos();
-        long timeout = state.env.electionTimeoutNanos();
-        return MIN_INTERVALS_TO_OMIT * interval <= timeout
-                && state.env.now() - heartbeatSentNanos <= 2 * interval
-                && cutOffNanos < state.env.now() - timeout;
-    }
-
     /** Sends heartbeats, except where {@link Progress#omitHeartbeat} finds one redundant. */
     private void sendHeartbeats(long omitAfterIndex) {
         leases.sent();
@@ -367,15 +444,34 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         }
     }
 
-    @Override
-    public void onSlowLink(Event.SlowLink link) {
-        followers.onSlowLink(link);
+    /** Sheds load from overloaded hosts, but stays within the timeout of a healthy follower. */
+    private long heartbeatIntervalNanos() {
+        long interval = state.env.heartbeatNanos();
+        long longest = Math.max(interval, state.env.electionTimeoutNanos() / 2);
+        return Math.min(state.env.slowdown() * interval, longest);
+    }
+
+    /** An omitted heartbeat can leave a follower without a message for one more interval. */
+    private boolean mayOmitHeartbeats() {
+        long interval = state.env.heartbeatNanos();
+        long timeout = state.env.electionTimeoutNanos();
+        return MIN_INTERVALS_TO_OMIT * interval <= timeout
+                && state.env.now() - heartbeatSentNanos <= 2 * interval
+                && cutOffNanos < state.env.now() - timeout;
     }
 
     @Override
-    public void onProcessPause() {
-        followers.resetSilence();
+    public void onHeartbeatDue() {
+        nextHeartbeatNanos = state.env.now();
     }
+
+    @Override
+    public void onTimeoutsChanged() {
+        followers.resetSilence();
+        onHeartbeatDue();
+    }
+
+    // ---- stepping down ----
 
     /** Steps down and notifies the followers, which would otherwise keep refusing votes. */
     @Override
@@ -391,12 +487,67 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     }
 
     @Override
+    void onLeave() {
+        for (Ticket read : reads.abandon()) {
+            super.onRead(read, false);
+        }
+        if (transfer != null && state.terms.current() == term) {
+            transfer.abort(); // a later term would suggest that the target took over
+        }
+        for (Event event : quiescence.takePostponed(true)) {
+            if (event instanceof Event.Transfer asked) {
+                super.onTransfer(asked.id(), asked.target());
+            } else if (event instanceof Event.ChangeMembership asked) {
+                super.onChangeMembership(asked);
+            }
+        }
+    }
+
+    // ---- reads ----
+
+    @Override
+    public void onRead(Ticket ticket, boolean byLease) {
+        readHandler.onRead(ticket, byLease);
+    }
+
+    // ---- snapshots and compaction ----
+
+    @Override
     void onSnapshotNeeded(ReplicaId from) {
         Progress follower = followers.of(from);
         if (follower != null) {
             state.snapshotSender().offer(follower, followers);
         }
     }
+
+    @Override
+    public long heldByAll(long index) {
+        long held = index;
+        long since = state.env.now() - state.env.electionTimeoutNanos();
+        List<Progress> all = followers.all();
+        for (int i = 0; i < all.size(); i++) {
+            Progress follower = all.get(i);
+            if (follower.heardNanos() >= since) { // a dead host must not pin entries in memory
+                held = Math.min(held, follower.match());
+            }
+        }
+        return held;
+    }
+
+    // ---- membership changes ----
+
+    @Override
+    public void onChangeMembership(Event.ChangeMembership request) {
+        if (!quiescence.postpones(request)) {
+            reconfiguration.change(request.id(), request.change(), request.skipsComparison());
+        }
+    }
+
+    public Map<NodeId, PromotionWait> promotionWaits() {
+        return reconfiguration.promotionWaits();
+    }
+
+    // ---- leadership transfer ----
 
     @Override
     public void onTransfer(long id, @Nullable NodeId target) {
@@ -435,11 +586,148 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         }
     }
 
+    /**
+     * The only sender of {@link TimeoutNow}. That campaign overrides lease promises, so the lease
+     * is revoked first.
+     */
     @Override
-    public void onChangeMembership(Event.ChangeMembership request) {
-        if (!quiescence.postpones(request)) {
-            reconfiguration.change(request.id(), request.change(), request.skipsComparison());
+    public void askToCampaign(ReplicaId replica) {
+        leases.revoke();
+        state.outbox.send(replica, new TimeoutNow(state.terms.current()));
+    }
+
+    public boolean isTransferring() {
+        return transfer != null || reconfiguration.removesLeader();
+    }
+
+    /** Returns whether leadership is about to move, so that no membership change may start. */
+    @Override
+    public boolean isHandingOver() {
+        return transfer != null || reconfiguration.isRetiring();
+    }
+
+    /** Returns whether a handover has reached the stage at which nothing more is appended. */
+    public boolean defersProposals() {
+        return (transfer != null && !transfer.isWaiting()) || reconfiguration.isRetiring();
+    }
+
+    // ---- extension: connections and delays ----
+
+    @Override
+    public void onConnected(NodeId peer) {
+        if (quiescence.leavesOut(peer)) {
+            onActivity(null, false);
         }
+        for (Progress follower : followers) {
+            if (follower.replica.node().equals(peer)) {
+                follower.connected();
+                transferPolicy.onConnected(follower);
+                reconfiguration.learners.onConnected(follower.replica);
+                if (comparison != null) {
+                    comparison.onConnected(follower.replica);
+                }
+            }
+        }
+    }
+
+    /**
+     * A quiescent leader is not notified of every disconnection, but always of one that costs its
+     * quorum.
+     */
+    @Override
+    public void onDisconnected(NodeId peer) {
+        if (quiescence.isQuiescent() && !reachesQuorum(state.env::isReachable)) {
+            onActivity(null, false);
+        }
+        if (transfer != null && !transfer.canSucceed()) {
+            transfer.abort();
+            transfer = null;
+        }
+    }
+
+    /** Stops counting what the host's replica has acknowledged, and finds out what it still has. */
+    public void onDirectoryCleared(NodeId host) {
+        for (Progress follower : followers) {
+            if (follower.replica.node().equals(host)) {
+                onActivity(null, false);
+                follower.forgetMatch(state.log.lastIndex() + 1);
+            }
+        }
+    }
+
+    @Override
+    public boolean reachesQuorum(Predicate<NodeId> hosts) {
+        return followers.reachesQuorum(hosts);
+    }
+
+    @Override
+    public void onSlowLink(Event.SlowLink link) {
+        followers.onSlowLink(link);
+    }
+
+    @Override
+    public void onProcessPause() {
+        followers.resetSilence();
+    }
+
+    // ---- extension: deferred appends ----
+
+    /** A client on a follower's host may wait there for any entry. */
+    private void noteClient(ReplicaId host) {
+        Progress follower = followers.of(host);
+        if (follower != null) {
+            follower.suspendDeferral();
+        }
+    }
+
+    void sendDeferredAppends() {
+        if (deferralDeadlineNanos() != Environment.NO_DEADLINE) {
+            replicator.replicate();
+        }
+    }
+
+    public long deferralDeadlineNanos() {
+        return replicator.deferralDeadlineNanos();
+    }
+
+    // ---- extension: quiescence ----
+
+    @Override
+    public boolean isQuiescent() {
+        return quiescence.isQuiescent();
+    }
+
+    @Override
+    public boolean isQuiescentWithout(NodeId host) {
+        return quiescence.isQuiescent() && quiescence.leavesOut(host);
+    }
+
+    @Override
+    public void onActivity(@Nullable ReplicaId by, boolean byClient) {
+        if (quiescence.onActivity(byClient)) {
+            nextHeartbeatNanos = state.env.now();
+        }
+    }
+
+    /** Returns whether no transfer, read or membership change is pending. */
+    public boolean isIdle() {
+        return transfer == null && reads.isEmpty() && reconfiguration.isIdle();
+    }
+
+    /**
+     * Returns whether neither this replica nor, as far as is known, a follower has pending work.
+     */
+    boolean isSettled() {
+        long last = state.log.lastIndex();
+        return state.commits.applied() == last
+                && state.disk.durableIndex() == last
+                && !state.health.isDraining() // keeps looking for a successor
+                && state.health.isIdle()
+                && state.snapshotsAreIdle()
+                && isIdle()
+                && !transferPolicy.isSurveying()
+                && !isYielding()
+                && followers.areSettled();
     }
 
     /** Runs the requests that waited for the followers to respond after quiescence. */
@@ -453,19 +741,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         }
     }
 
-    public long uncommittedBytes() {
-        return uncommittedBytes;
-    }
-
-    public boolean isTransferring() {
-        return transfer != null || reconfiguration.removesLeader();
-    }
-
-    /** Returns whether leadership is about to move, so that no membership change may start. */
-    @Override
-    public boolean isHandingOver() {
-        return transfer != null || reconfiguration.isRetiring();
-    }
+    // ---- extension: leader placement and witnesses ----
 
     /** Returns the nodes that could lead instead; empty during a transfer or membership change. */
     public List<NodeId> transferTargets() {
@@ -493,68 +769,32 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         }
     }
 
-    // ---- proposals ----
-
-    /** Returns whether a handover has reached the stage at which nothing more is appended. */
-    public boolean defersProposals() {
-        return (transfer != null && !transfer.isWaiting()) || reconfiguration.isRetiring();
+    public WitnessReplication witnesses() {
+        return witnesses;
     }
+
+    private void updateTiebreak() {
+        if (!state.env.sharesLeadership()
+                || !state.configurations.membership().hasWitnesses()
+                || witnesses.areNeeded()) {
+            tiebreak = null;
+            return;
+        }
+        if (tiebreak == null) {
+            tiebreak = new SiteTiebreak(state.env, state.outbox, state.health.transfers, followers);
+        }
+        tiebreak.onHeartbeat();
+    }
+
+    private boolean isYielding() {
+        return tiebreak != null && tiebreak.isYielding();
+    }
+
+    // ---- extension: state comparison ----
 
     @Override
     public boolean differs() {
         return state.health.differs();
-    }
-
-    /**
-     * Returns whether proposals are appended now. A leader whose state differs takes none, because
-     * their results would be its own.
-     */
-    public boolean appendsProposals() {
-        return !defersProposals() && !state.health.differs();
-    }
-
-    /**
-     * Appends a proposal and returns null, or returns why not.
-     *
-     * @param isUrgent whether it is a keep-alive, which may exceed the limits slightly
-     */
-    public @Nullable Refusal propose(EntryKind kind, Payload payload, boolean isUrgent) {
-        if (!appendsProposals()) {
-            return Refusal.NO_LEADER; // it is retried at the successor, or here if that fails
-        }
-        if (state.disk.refusesProposals()) {
-            return Refusal.DISK_FULL;
-        }
-        long allowanceBytes = isUrgent ? Allowance.bytes(state.env.options()) : 0;
-        if (isOverloadedBy((long) Entry.OVERHEAD_BYTES + payload.size() - allowanceBytes)) {
-            return Refusal.OVERLOADED;
-        }
-        append(kind, payload);
-        return null;
-    }
-
-    private boolean isOverloadedBy(long weight) {
-        long unapplied = state.commits.unappliedBytes();
-        return state.disk.isAtLimit()
-                || BacklogLimits.areExceeded(
-                        state.env.options(), uncommittedBytes, unapplied, weight);
-    }
-
-    @Override
-    public Entry append(EntryKind kind, Payload payload) {
-        long timestamp = Math.max(state.log.newestTimestampMillis(), state.env.logMillis());
-        Entry entry =
-                new Entry(
-                        state.terms.current(), state.log.lastIndex() + 1, kind, timestamp, payload);
-        state.log.append(entry);
-        state.disk.appended(entry.weightBytes());
-        uncommittedBytes += entry.weightBytes();
-        int every = state.env.options().compareStateEvery();
-        if (every > 0 && entry.index() % every == 0 && kind != EntryKind.COMPARE_STATE) {
-            // At the same indexes in every term.
-            append(EntryKind.COMPARE_STATE, ComparisonKind.BY_INDEX.payload());
-        }
-        return entry;
     }
 
     @Override
@@ -597,10 +837,6 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
                 && state.log.commands().hasSeen();
     }
 
-    public Map<NodeId, PromotionWait> promotionWaits() {
-        return reconfiguration.promotionWaits();
-    }
-
     @Override
     public boolean canCompare() {
         return state.env.options().compareStateEvery() > 0
@@ -641,221 +877,5 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
                             state.log.lastIndex());
         }
         return comparison;
-    }
-
-    // ---- replication ----
-
-    @Override
-    public void onMessage(ReplicaId from, Message message) {
-        if (message instanceof ForwardProposal) {
-            noteClient(from);
-        } else if (message instanceof StateReport report) {
-            onReport(from, report);
-        } else if (message instanceof RequestReadIndex request) {
-            noteClient(from);
-            onRead(new Ticket(from, request.id()), request.byLease());
-        } else if (message instanceof AppendEntries
-                || message instanceof Heartbeat
-                || message instanceof RequestSleep
-                || message instanceof InstallSnapshot
-                || message instanceof InstallPosition) {
-            roles.halt(
-                    new Fault(
-                            Fault.Code.BUG,
-                            from
-                                    + " and "
-                                    + state.env.self()
-                                    + " both lead in term "
-                                    + state.terms.current()
-                                    + ". A voter has voted twice, so committed entries may be "
-                                    + "lost. This replica has stopped; compare the members' "
-                                    + "logs and files before continuing."));
-        } else {
-            // Responses from untracked replicas, including earlier incarnations, are ignored.
-            Progress follower = followers.of(from);
-            if (follower != null) {
-                onResponse(follower, message);
-            }
-        }
-    }
-
-    /** A client on a follower's host may wait there for any entry. */
-    private void noteClient(ReplicaId host) {
-        Progress follower = followers.of(host);
-        if (follower != null) {
-            follower.suspendDeferral();
-        }
-    }
-
-    private void onResponse(Progress follower, Message message) {
-        follower.heard(state.env.now());
-        if (message instanceof AppendAccepted accepted) {
-            follower.health(accepted.stalledMillis());
-            if (accepted.match() <= state.log.lastIndex()) {
-                if (accepted.match() > follower.match()) {
-                    follower.trails(accepted.match() <= state.commits.committed());
-                }
-                follower.accepted(accepted.match(), state.env.now());
-                advanceCommit();
-            }
-        } else if (message instanceof AppendRejected rejected) {
-            follower.rejected(rejected.previous(), state.log.agreement(rejected.hint()));
-        } else if (message instanceof HeartbeatReply reply) {
-            follower.confirmed(Math.min(reply.round(), reads.round()));
-            followers.responded(follower, reply.round());
-            leases.promised(follower, reply);
-            follower.health(reply.stalledMillis());
-            follower.priority(reply.priority());
-            reconfiguration.learners.onHeartbeatReply(follower.replica);
-            readHandler.completeReads();
-        } else if (message instanceof SleepReply reply) {
-            quiescence.onReply(follower, reply);
-        }
-    }
-
-    /**
-     * A quiescent leader is not notified of every disconnection, but always of one that costs its
-     * quorum.
-     */
-    @Override
-    public void onDisconnected(NodeId peer) {
-        if (quiescence.isQuiescent() && !reachesQuorum(state.env::isReachable)) {
-            onActivity(null, false);
-        }
-        if (transfer != null && !transfer.canSucceed()) {
-            transfer.abort();
-            transfer = null;
-        }
-    }
-
-    @Override
-    public void onUnsent(ReplicaId to, AppendEntries append) {
-        Progress follower = followers.of(to);
-        if (follower != null && append.term() == term) {
-            follower.unsent(append.previous().index() + 1);
-        }
-    }
-
-    @Override
-    public void onConnected(NodeId peer) {
-        if (quiescence.leavesOut(peer)) {
-            onActivity(null, false);
-        }
-        for (Progress follower : followers) {
-            if (follower.replica.node().equals(peer)) {
-                follower.connected();
-                transferPolicy.onConnected(follower);
-                reconfiguration.learners.onConnected(follower.replica);
-                if (comparison != null) {
-                    comparison.onConnected(follower.replica);
-                }
-            }
-        }
-    }
-
-    /** Stops counting what the host's replica has acknowledged, and finds out what it still has. */
-    public void onDirectoryCleared(NodeId host) {
-        for (Progress follower : followers) {
-            if (follower.replica.node().equals(host)) {
-                onActivity(null, false);
-                follower.forgetMatch(state.log.lastIndex() + 1);
-            }
-        }
-    }
-
-    @Override
-    public void onDurable() {
-        advanceCommit();
-    }
-
-    /**
-     * True if a commit waits only for the local disk, or if witnesses are needed: they are sent
-     * only what is durable here.
-     */
-    @Override
-    public boolean awaitsDisk() {
-        return state.disk.durableIndex() < state.log.lastIndex()
-                && (witnesses.areNeeded()
-                        || (followers.mayCommitMore()
-                                && followers.reached(state.log.lastIndex(), Progress::match)
-                                        > state.commits.committed()));
-    }
-
-    @Override
-    public void onLoaded(long from, List<Entry> entries) {
-        replicator.loaded(from, entries);
-    }
-
-    @Override
-    public void beforeDrain() {
-        runPostponed();
-        if (reconfiguration.advance()) {
-            return;
-        }
-        if (readHandler.startRound()) {
-            sendHeartbeats(Progress.OMIT_NONE);
-        }
-        readHandler.completeReads(); // a new membership may need fewer responses
-        if (!isYielding()) {
-            witnesses.updateLimit();
-        }
-        if (state.env.mayDeferAppends() && isIdle() && !witnesses.areNeeded() && !awaitsDisk()) {
-            replicator.replicateToQuorum();
-        } else {
-            replicator.replicate();
-        }
-        replicator.announceCommit();
-        if (transfer != null && transfer.advance(reconfiguration.hasPendingRequest())) {
-            askToCampaign(transfer.target());
-        }
-    }
-
-    // ---- commit ----
-
-    /**
-     * Commits the highest entry of this term that a quorum has persisted (§3.6.2). The leader's
-     * disk counts like any other.
-     */
-    private void advanceCommit() {
-        if (state.commits.committed() == state.log.lastIndex() || !followers.mayCommitMore()) {
-            return;
-        }
-        long held = followers.reached(state.disk.durableIndex(), Progress::match);
-        long committed = state.commits.committed();
-        if (held > committed && state.log.termAt(held) == state.terms.current()) {
-            state.commits.commitTo(held);
-            for (long index = committed + 1; index <= held; index++) {
-                if (state.log.termAt(index) == state.terms.current()) {
-                    uncommittedBytes -= state.log.bytes(index, index);
-                }
-            }
-        }
-    }
-
-    // ---- reads ----
-
-    @Override
-    public void onRead(Ticket ticket, boolean byLease) {
-        readHandler.onRead(ticket, byLease);
-    }
-
-    /**
-     * The only sender of {@link TimeoutNow}. That campaign overrides lease promises, so the lease
-     * is revoked first.
-     */
-    @Override
-    public void askToCampaign(ReplicaId replica) {
-        leases.revoke();
-        state.outbox.send(replica, new TimeoutNow(state.terms.current()));
-    }
-
-    void sendDeferredAppends() {
-        if (deferralDeadlineNanos() != Environment.NO_DEADLINE) {
-            replicator.replicate();
-        }
-    }
-
-    public long deferralDeadlineNanos() {
-        return replicator.deferralDeadlineNanos();
     }
 }
