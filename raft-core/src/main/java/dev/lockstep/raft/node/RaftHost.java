@@ -143,6 +143,10 @@ public final class RaftHost extends HostOperations implements AutoCloseable {
      * and waits until {@link RaftGroup#changeMembers} adds it. This host need not know the members,
      * or list any peer. On later starts, the same call simply opens the replica.
      *
+     * <p>With {@link HostSettings#sharedMembership}, the group's voters count as the cluster's.
+     * Once this host is among them, it must open new groups with {@link #open(String,
+     * StateMachine)}.
+     *
      * @param group the group's name
      * @param machine a state machine in its initial state, used by this replica only
      * @return the group, immediately; requests wait until the replica knows a leader

@@ -19,6 +19,7 @@ final class RenewedCommand<R> implements GuardedFuture.Call {
     final long order;
     final long deadlineNanos;
     final CompletableFuture<R> result;
+    private final SessionRenewal renewal;
     private final Function<Payload, R> decode;
     private volatile GuardedFuture.@Nullable Call awaited;
 
@@ -36,11 +37,13 @@ final class RenewedCommand<R> implements GuardedFuture.Call {
      * @param opening the latest opening of a session, whose kind of future the result gets
      */
     RenewedCommand(
+            SessionRenewal renewal,
             long order,
             Payload payload,
             long deadlineNanos,
             Function<Payload, R> decode,
             CompletableFuture<?> opening) {
+        this.renewal = renewal;
         this.order = order;
         this.payload = payload;
         this.deadlineNanos = deadlineNanos;
@@ -89,6 +92,10 @@ final class RenewedCommand<R> implements GuardedFuture.Call {
 
     @Override
     public void helpDeliver() {
+        renewal.helpDeliver(this);
+    }
+
+    void helpAwaitedCall() {
         GuardedFuture.Call call = awaited;
         if (call != null) {
             call.helpDeliver();

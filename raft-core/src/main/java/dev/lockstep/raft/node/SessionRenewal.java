@@ -11,8 +11,10 @@ import dev.lockstep.raft.runtime.request.DerivedCall;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -40,6 +42,8 @@ final class SessionRenewal {
     private final TreeSet<RenewedCommand<?>> waiting =
             new TreeSet<>(Comparator.comparingLong(command -> command.order));
 
+    private final Set<RenewedCommand<?>> inFlight = new HashSet<>();
+
     /** Null before the first opening has succeeded, and after an expiry. */
     private @Nullable RaftSession session;
 
@@ -49,11 +53,13 @@ final class SessionRenewal {
     /** The history of the latest session, if it is known. */
     private @Nullable UUID history;
 
-    private long waitingBytes;
-    private int inFlight;
+    /** Whether that history is new, and no command has reported it yet. */
+    private boolean isHistoryNew;
 
-    /** Whether the attempts in flight belong to a session that has expired. */
-    private boolean isDraining;
+    private long waitingBytes;
+
+    /** The session that has expired, for as long as attempts are in flight in it. */
+    private @Nullable RaftSession expired;
 
     private long lastOrder;
 
@@ -85,12 +91,13 @@ final class SessionRenewal {
                 open(later);
             }
             CompletableFuture<?> opening = Objects.requireNonNull(lastOpening);
-            command = new RenewedCommand<>(order, payload, deadlineNanos, decode, opening);
-            usable = isDraining ? null : session;
+            command = new RenewedCommand<>(this, order, payload, deadlineNanos, decode, opening);
+            usable = expired != null || isHistoryNew ? null : session;
             if (usable == null) {
                 enqueue(command);
+                advance(later);
             } else {
-                inFlight++;
+                inFlight.add(command);
             }
         }
         if (usable == null) {
@@ -123,12 +130,20 @@ final class SessionRenewal {
 
     /** Sends the waiting commands, opens a session for them, or closes one that is not needed. */
     private void advance(List<Runnable> later) {
-        isDraining &= inFlight > 0;
+        if (expired != null && inFlight.isEmpty()) {
+            expired.close();
+            expired = null;
+        }
         RaftSession open = session;
         if (open == null && !isOpening && !waiting.isEmpty()) {
             open(later);
         }
-        while (open != null && !isDraining && !waiting.isEmpty()) {
+        if (isHistoryNew && expired == null && !waiting.isEmpty()) {
+            isHistoryNew = false;
+            NotDone refusal = historyChanged();
+            List.copyOf(waiting).forEach(command -> fail(command, refusal, later));
+        }
+        while (open != null && expired == null && !waiting.isEmpty()) {
             RenewedCommand<?> command = waiting.first();
             if (command.result.isDone()
                     || command.order < lastRunOrder
@@ -136,20 +151,14 @@ final class SessionRenewal {
                 fail(command, notSent(command), later);
             } else {
                 dequeue(command);
-                inFlight++;
+                inFlight.add(command);
                 CompletableFuture<Payload> sent = command.sendIn(open);
                 startTimer(command);
                 later.add(() -> watch(command, sent));
             }
         }
-        if (closed && inFlight == 0 && waiting.isEmpty()) {
-            dropSession();
-        }
-    }
-
-    private void dropSession() {
-        if (session != null) {
-            session.close();
+        if (closed && open != null && inFlight.isEmpty() && waiting.isEmpty()) {
+            open.close();
             session = null;
         }
     }
@@ -199,10 +208,8 @@ final class SessionRenewal {
                         startTimer(command);
                     }
                 }
-            } else if (history != null && now != null && !history.equals(now)) {
-                NotDone refusal = historyChanged(now);
-                List.copyOf(waiting).forEach(command -> fail(command, refusal, later));
             }
+            isHistoryNew |= history != null && now != null && !history.equals(now);
             history = now == null ? history : now;
             advance(later);
         }
@@ -223,13 +230,13 @@ final class SessionRenewal {
         return refusal;
     }
 
-    private NotDone historyChanged(UUID now) {
+    private NotDone historyChanged() {
         return new NotDone(
                 NotDone.Reason.SESSION_EXPIRED,
                 "group "
                         + group.id()
                         + " was created again, restored or recovered (its history is now "
-                        + now
+                        + history
                         + "), which has ended the session; nothing was done. Read the current"
                         + " state. Further commands go to the new history");
     }
@@ -248,13 +255,13 @@ final class SessionRenewal {
         boolean moves = refusal != null && refusal.reason() == NotDone.Reason.SESSION_EXPIRED;
         List<Runnable> later = new ArrayList<>(0);
         synchronized (this) {
-            inFlight--;
+            inFlight.remove(command);
             if (refusal == null) {
                 lastRunOrder = Math.max(lastRunOrder, command.order);
             }
-            if ((moves || known instanceof SessionExpired) && !isDraining) {
-                isDraining = true;
-                dropSession();
+            if ((moves || known instanceof SessionExpired) && expired == null) {
+                expired = session;
+                session = null;
             }
             if (moves) {
                 command.refusal = refusal;
@@ -298,6 +305,24 @@ final class SessionRenewal {
             command.hasTimer = true;
             long leftNanos = Math.max(0, command.deadlineNanos - timer.nanoTime());
             timer.runAfter(leftNanos, () -> timeOut(command));
+        }
+    }
+
+    /**
+     * Delivers what a command waits for, on a thread that blocks on it. Those results, and its
+     * timer, may be queued on the executor that this thread belongs to.
+     */
+    void helpDeliver(RenewedCommand<?> command) {
+        List<RenewedCommand<?>> earlier;
+        boolean isOverdue;
+        synchronized (this) {
+            earlier = waiting.contains(command) ? List.copyOf(inFlight) : List.of();
+            isOverdue = command.hasTimer && timer.nanoTime() - command.deadlineNanos >= 0;
+        }
+        earlier.forEach(RenewedCommand::helpAwaitedCall);
+        command.helpAwaitedCall();
+        if (isOverdue) {
+            timeOut(command);
         }
     }
 

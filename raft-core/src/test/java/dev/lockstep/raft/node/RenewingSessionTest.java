@@ -12,6 +12,7 @@ import dev.lockstep.raft.model.SessionExpired;
 import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.runtime.request.CallTimer;
+import dev.lockstep.raft.runtime.request.GuardedFuture;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,6 +22,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /** The test ends each opening and attempt itself, and advances the time. */
@@ -32,6 +37,7 @@ class RenewingSessionTest {
 
     private static final class Session implements RaftSession {
         final Map<String, CompletableFuture<Payload>> sent = new LinkedHashMap<>();
+        Supplier<CompletableFuture<Payload>> attempts = CompletableFuture::new;
         boolean closed;
 
         @Override
@@ -41,7 +47,7 @@ class RenewingSessionTest {
 
         @Override
         public CompletableFuture<Payload> propose(Payload command) {
-            CompletableFuture<Payload> attempt = new CompletableFuture<>();
+            CompletableFuture<Payload> attempt = attempts.get();
             assertThat(sent.put(command.asString(), attempt)).isNull();
             return attempt;
         }
@@ -64,6 +70,7 @@ class RenewingSessionTest {
         final List<CompletableFuture<RaftSession>> openings = new ArrayList<>();
         final Map<Runnable, Long> timers = new LinkedHashMap<>();
         UUID history = new UUID(1, 1);
+        Supplier<CompletableFuture<RaftSession>> newOpening = CompletableFuture::new;
         long nanos;
 
         CompletableFuture<RaftSession> opening() {
@@ -98,7 +105,7 @@ class RenewingSessionTest {
 
         @Override
         public CompletableFuture<RaftSession> openSession() {
-            openings.add(new CompletableFuture<>());
+            openings.add(newOpening.get());
             return opening();
         }
 
@@ -172,6 +179,7 @@ class RenewingSessionTest {
         unused = propose("d");
         first.fail("a", new SessionExpired("may have run"));
         assertThat(second.sent).isEmpty();
+        assertThat(first.closed).as("while another thread may be sending in it").isFalse();
         first.fail("b", EXPIRED);
         second.succeed("b");
 
@@ -247,13 +255,61 @@ class RenewingSessionTest {
     void newHistoryIsReportedOnce() {
         var a = propose("a");
         Session first = group.open();
+        var late = propose("late");
         group.history = new UUID(2, 2);
         first.fail("a", EXPIRED);
         Session second = group.open();
+        first.fail("late", EXPIRED);
         var unused = propose("b");
 
         assertThat(failure(a)).isInstanceOf(NotDone.class).hasMessageContaining("created again");
+        assertThat(failure(late)).hasMessageContaining("created again");
         assertThat(second.sent).containsOnlyKeys("b");
+    }
+
+    /** A call whose outcome is queued behind the test's thread, as on a callback executor. */
+    private static final class QueuedCall<T> implements GuardedFuture.Call {
+        final CompletableFuture<T> future = GuardedFuture.of(this);
+        final Consumer<CompletableFuture<T>> outcome;
+
+        QueuedCall(Consumer<CompletableFuture<T>> outcome) {
+            this.outcome = outcome;
+        }
+
+        @Override
+        public boolean mayNeedCurrentThread() {
+            return true;
+        }
+
+        @Override
+        public IllegalStateException deadlock() {
+            return null;
+        }
+
+        @Override
+        public void helpDeliver() {
+            outcome.accept(future);
+        }
+
+        @Override
+        public void abandonWith(Future<?> wrapper) {}
+    }
+
+    @Test
+    void callbackThatWaitsDeliversTheEarlierAttemptsItself() throws Exception {
+        Session first = new Session();
+        Session second = new Session();
+        first.attempts =
+                () -> new QueuedCall<Payload>(a -> a.completeExceptionally(EXPIRED)).future;
+        second.attempts = () -> new QueuedCall<Payload>(a -> a.complete(Payload.of(1L))).future;
+        Session[] next = {first};
+        group.newOpening = () -> new QueuedCall<RaftSession>(o -> o.complete(next[0])).future;
+        var unused = propose("a");
+        group.opening().complete(first);
+        next[0] = second;
+
+        assertThat(propose("b").get(1, TimeUnit.MINUTES).asLong()).isOne();
+        assertThat(second.sent.keySet()).containsExactly("a", "b");
     }
 
     @Test

@@ -39,8 +39,8 @@ final class TransferRequest {
 
     private long askedNanos;
 
-    /** The requests without a reply that may have started a transfer. */
-    private int undecided;
+    /** The recipient of each request that has no reply. */
+    private final List<NodeId> undecided = new ArrayList<>();
 
     private String obstacle = "no leader could be reached";
     private boolean ended;
@@ -122,7 +122,7 @@ final class TransferRequest {
     private void sent(ReplicaId leader) {
         asked = leader;
         askedNanos = loop.clock().nanoTime();
-        undecided += leader.node().equals(target) ? 0 : 1;
+        undecided.add(leader.node());
         obstacle =
                 leader.node()
                         + " did not respond. It may lack a quorum, or run a version or transport"
@@ -141,7 +141,7 @@ final class TransferRequest {
     }
 
     private void onOutcome(ReplicaId from, @Nullable RaftException failure) {
-        undecided -= from.node().equals(target) ? 0 : 1;
+        undecided.remove(from.node());
         if (failure == null) {
             if (end()) {
                 waiter.succeed(target);
@@ -161,9 +161,12 @@ final class TransferRequest {
 
     private void fail(RaftException cause) {
         if (end()) {
+            // Neither starts a transfer. A leader's version may be known only after the request.
+            undecided.removeIf(
+                    node -> node.equals(target) || replica.releases().lacksTransfer(node));
             String doubt = "an earlier attempt may still transfer leadership; on the last attempt ";
             waiter.fail(
-                    undecided > 0 && cause instanceof NotDone
+                    !undecided.isEmpty() && cause instanceof NotDone
                             ? new OutcomeUnknown(doubt + cause.getMessage())
                             : cause);
         }

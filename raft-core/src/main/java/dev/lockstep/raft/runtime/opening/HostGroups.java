@@ -204,7 +204,9 @@ public final class HostGroups {
 
     /** Opens a replica that is no initial voter, and asks for nothing. */
     public GroupHandle openWithoutBootstrap(GroupId group, StateMachine machine) {
-        return start(group, otherPeers(), FounderSource.CONFIGURED, machine, false);
+        GroupHandle handle = start(group, otherPeers(), FounderSource.CONFIGURED, machine, false);
+        newGroups.countAsReference(handle); // like every group without its own initial voters
+        return handle;
     }
 
     /** Opens a witness, which has no state machine. */

@@ -104,6 +104,13 @@ public final class NewGroups {
         }
     }
 
+    /** Makes the voters of an opened group count as the cluster's. */
+    synchronized void countAsReference(GroupHandle group) {
+        if (!group.context().isClosing()) {
+            references.add(group);
+        }
+    }
+
     synchronized void closed(GroupHandle group) {
         references.remove(group);
         waiting.remove(group);

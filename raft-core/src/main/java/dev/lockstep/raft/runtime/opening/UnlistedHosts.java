@@ -84,7 +84,7 @@ public final class UnlistedHosts implements RaftListener {
         return transport.connectUnlisted(node);
     }
 
-    /** Connects to a node that is being added. A mistyped name leaves no connection attempts. */
+    /** Connects to a node that is being added, unless the resolver has no address for it. */
     public void dialIfResolved(NodeId node) {
         if (!peers.nodes().contains(node) && resolving.add(node)) {
             lookups.execute(

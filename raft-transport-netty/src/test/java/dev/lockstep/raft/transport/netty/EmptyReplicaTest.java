@@ -35,6 +35,8 @@ class EmptyReplicaTest {
     private final Map<String, RaftHost> hosts = new TreeMap<>();
     private final Map<String, Set<String>> registries = new ConcurrentHashMap<>();
 
+    private boolean sharesMembership;
+
     @AfterEach
     void closeAll() throws IOException {
         for (RaftHost host : hosts.values()) {
@@ -59,6 +61,7 @@ class EmptyReplicaTest {
                         .peers(other -> resolve(node, other), node)
                         .storage(FileStorage.in(folder.resolve(node)))
                         .transport(transport)
+                        .sharedMembership(sharesMembership)
                         .start();
         hosts.put(node, host);
         names.name(node, transport.boundAddress());
@@ -88,6 +91,22 @@ class EmptyReplicaTest {
         hosts.get("n3").close();
         added = start("n3", "n1", "n2", "n3").openWithoutBootstrap("g", new Member.Counter());
         assertThat(added.propose(Payload.of(1L)).join().asLong()).isEqualTo(3);
+    }
+
+    @Test
+    void addedHostSharesItsMembersWithLaterGroups() throws IOException {
+        sharesMembership = true;
+        RaftGroup first = start("n1", "n1", "n3").open("g", new Member.Counter());
+        RaftGroup added = start("n3", "n3").openWithoutBootstrap("g", new Member.Counter());
+        first.changeMembers(MembershipChange.builder().addVoter("n3").build()).join();
+        first.awaitVoter(N3).join();
+        added.awaitVoter(N3).join();
+
+        RaftGroup later = hosts.get("n3").open("later", new Member.Counter());
+        hosts.get("n1").open("later", new Member.Counter());
+        later.awaitReady().join();
+
+        assertThat(later.members().membership().voters()).hasSize(2);
     }
 
     @Test
