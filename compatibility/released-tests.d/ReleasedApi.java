@@ -17,6 +17,9 @@ import java.util.stream.Stream;
 
 /** Tells a release's public API from its internals. */
 final class ReleasedApi {
+    /** The release's checkout. */
+    static final Path ROOT = Path.of(System.getProperty("released.root"));
+
     /** A class and perhaps a member, as the JVM names them when it cannot link. */
     private static final Pattern TARGET =
             Pattern.compile("(dev[./]lockstep(?:[./][a-z]+)*[./][A-Z][\\w$]*)(?:\\.([\\w<>$]+))?");
@@ -27,18 +30,17 @@ final class ReleasedApi {
     /** Reads the compiled release of which {@code module} is a directory. */
     ReleasedApi(Path module) throws IOException {
         List<URL> path = new ArrayList<>();
-        try (Stream<Path> modules = Files.list(module.getParent())) {
-            for (Path classes : modules.map(each -> each.resolve("target/classes")).toList()) {
-                path.add(classes.toUri().toURL());
-                Path descriptor = classes.resolve("module-info.class");
-                if (Files.exists(descriptor)) {
-                    classesIn(classes).forEach(name -> unexported.add(packageOf(name)));
-                    ModuleDescriptor.read(ByteBuffer.wrap(Files.readAllBytes(descriptor)))
-                            .exports()
-                            .stream()
-                            .filter(exported -> !exported.isQualified())
-                            .forEach(exported -> unexported.remove(exported.source()));
-                }
+        for (String folder : System.getProperty("released.modules").split(",")) {
+            Path classes = ROOT.resolve(folder).resolve("target/classes");
+            path.add(classes.toUri().toURL());
+            Path descriptor = classes.resolve("module-info.class");
+            if (Files.exists(descriptor)) {
+                classesIn(classes).forEach(name -> unexported.add(packageOf(name)));
+                ModuleDescriptor.read(ByteBuffer.wrap(Files.readAllBytes(descriptor)))
+                        .exports()
+                        .stream()
+                        .filter(exported -> !exported.isQualified())
+                        .forEach(exported -> unexported.remove(exported.source()));
             }
         }
         for (String library :

@@ -154,20 +154,20 @@ final class ReleasedTests implements TestExecutionListener {
     private void requireTodaysClasses(Path root) throws IOException {
         Pattern tests =
                 Pattern.compile(
-                        Pattern.quote(directory.getParent().toUri().getPath())
-                                + "(raft-[a-z-]+/target/test-classes)/.*");
+                        Pattern.quote(ReleasedApi.ROOT.toUri().getPath())
+                                + "([a-z/-]+/target/test-classes)/.*");
         List<String> testClasses = new ArrayList<>();
         String jars =
                 "file:"
                         + Pattern.quote(root.toUri().getPath())
-                        + "raft-[a-z-]+/target/[^/]+\\.jar!/.*";
+                        + "[a-z/-]+(?<!/target)/target/[^/]+\\.jar!/.*";
         for (URL source : Collections.list(ClassLoader.getSystemResources("dev/lockstep"))) {
             String path =
                     URLDecoder.decode(source.getPath().replace("+", "%2B"), StandardCharsets.UTF_8);
             Matcher ofTests = tests.matcher(path);
             if (ofTests.matches()) {
                 testClasses.addAll(
-                        ReleasedApi.classesIn(directory.resolveSibling(ofTests.group(1))));
+                        ReleasedApi.classesIn(ReleasedApi.ROOT.resolve(ofTests.group(1))));
             } else if (!path.matches(jars)) {
                 throw new IllegalArgumentException(
                         "The class path has classes that are not today's: " + path);

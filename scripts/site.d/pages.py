@@ -2,6 +2,7 @@
 
 import logging
 import re
+import subprocess
 from collections import Counter
 from functools import cache
 from urllib.parse import unquote, urlsplit
@@ -69,7 +70,8 @@ def _document(path):
 @cache
 def _exported_types():
     """Returns the Javadoc page of each type whose simple name is unique in the published modules."""
-    declared = Counter(path.stem for path in ROOT.glob("raft-*/src/main/java/**/*.java"))
+    modules = subprocess.check_output([ROOT / "scripts/modules"], text=True).split()
+    declared = Counter(path.stem for module in modules for path in ROOT.glob(f"{module}/src/main/java/**/*.java"))
     pages = JAVADOC.glob("dev/**/[A-Z]*.html")
     return {path.stem: path.relative_to(JAVADOC.parent).as_posix() for path in pages if declared[path.stem] == 1}
 

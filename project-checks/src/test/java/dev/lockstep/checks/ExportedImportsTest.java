@@ -21,14 +21,13 @@ import org.junit.jupiter.params.provider.MethodSource;
  * because an inlined constant leaves no dependency in a class file.
  */
 class ExportedImportsTest {
-    private static final Path ROOT = Path.of("..");
     private static final Pattern USED =
             Pattern.compile("(dev\\.lockstep(?:\\.[a-z0-9]+)+)\\.[A-Z]");
     private static final Pattern EXPORT = Pattern.compile("exports ([\\w.]+)(?: to([^;]+))?;");
     private static final Pattern NAME = Pattern.compile("<Automatic-Module-Name>([\\w.]+)<");
 
     static Stream<Path> modulesWithoutDescriptor() throws IOException {
-        return modules().stream().filter(module -> Files.notExists(descriptor(module)));
+        return PublishedModules.folders().stream().filter(module -> Files.notExists(descriptor(module)));
     }
 
     @ParameterizedTest
@@ -57,7 +56,7 @@ class ExportedImportsTest {
     /** Returns whether the reader may use each package. Without a name, any export counts. */
     private static Map<String, Boolean> packagesOfNamedModules(String reader) throws IOException {
         Map<String, Boolean> visible = new HashMap<>();
-        for (Path module : modules()) {
+        for (Path module : PublishedModules.folders()) {
             if (Files.exists(descriptor(module))) {
                 for (Path file : sources(module)) {
                     Path folder = descriptor(module).getParent().relativize(file.getParent());
@@ -76,14 +75,6 @@ class ExportedImportsTest {
         return targets == null
                 || reader == null
                 || List.of(targets.split("[,\\s]+", -1)).contains(reader);
-    }
-
-    private static List<Path> modules() throws IOException {
-        try (Stream<Path> entries = Files.list(ROOT)) {
-            return entries.filter(each -> each.getFileName().toString().startsWith("raft-"))
-                    .filter(Files::isDirectory)
-                    .toList();
-        }
     }
 
     private static Path descriptor(Path module) {

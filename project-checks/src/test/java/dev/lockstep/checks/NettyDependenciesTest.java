@@ -21,8 +21,7 @@ class NettyDependenciesTest {
     @Test
     void librariesDeclareAllOfNettysCoreOrNoneAndNoNativeTransport() throws Exception {
         List<String> users = new ArrayList<>();
-        try (DirectoryStream<Path> modules = Files.newDirectoryStream(Path.of(".."), "raft-*")) {
-            for (Path module : modules) {
+            for (Path module : PublishedModules.folders()) {
                 List<String> artifacts = inherited(module.resolve("pom.xml"));
                 if (!artifacts.isEmpty()) {
                     users.add(module.getFileName().toString());
@@ -37,7 +36,6 @@ class NettyDependenciesTest {
                             .noneMatch(name -> name.matches("netty-(all|transport-.+)"));
                 }
             }
-        }
         assertThat(users).contains("raft-transport-netty", "raft-admin");
     }
 

@@ -26,7 +26,6 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class PackageStructureTest {
     private static final int MAX_FILES = 25;
-    private static final Path ROOT = Path.of("").toAbsolutePath().getParent();
 
     private static final JavaClasses CLASSES =
             new ClassFileImporter()
@@ -52,11 +51,9 @@ class PackageStructureTest {
     @Test
     void unexportedPackagesAreSmall() throws IOException {
         Map<String, Long> files = new TreeMap<>();
-        try (DirectoryStream<Path> published = Files.newDirectoryStream(ROOT, "raft-*")) {
-            for (Path module : published) {
+            for (Path module : PublishedModules.folders()) {
                 files.putAll(filesOfUnexportedPackages(module.resolve("src/main/java")));
             }
-        }
 
         assertThat(files)
                 .containsKeys("dev.lockstep.raft.cli", "dev.lockstep.raft.transport.netty.tls")

@@ -36,7 +36,7 @@ class ExportedApiIT {
     static List<Arguments> releasedModules() throws Exception {
         List<Arguments> modules = new ArrayList<>();
         for (Release release : Release.values()) {
-            published(release.source()).forEach(name -> modules.add(Arguments.of(release, name)));
+            Modules.names(release.source()).forEach(name -> modules.add(Arguments.of(release, name)));
         }
         return modules;
     }
@@ -44,14 +44,10 @@ class ExportedApiIT {
     /** A new module is compared as soon as a release has it, which needs its jar here. */
     @Test
     void everyPublishedModuleIsGated() throws Exception {
-        assertThat(published(Path.of("../..")))
-                .containsAll(published(Release.latest().source()))
+        assertThat(Modules.names(Modules.CURRENT))
+                .containsAll(Modules.names(Release.latest().source()))
                 .contains("raft-core", "raft-rocksdb", "raft-shards", "raft-spring-boot-starter")
-                .allSatisfy(
-                        name -> {
-                            assertThat(name).as("build-release builds raft-*").startsWith("raft-");
-                            assertThat(Version.current().jar(name)).isRegularFile();
-                        });
+                .allSatisfy(name -> assertThat(Version.current().jar(name)).isRegularFile());
     }
 
     @ParameterizedTest
@@ -130,19 +126,6 @@ class ExportedApiIT {
 
     private static ModuleDescriptor module(Path jar) {
         return ModuleFinder.of(jar).findAll().iterator().next().descriptor();
-    }
-
-    /** Returns the top-level modules of a source tree that deploy a jar. */
-    private static List<String> published(Path root) throws IOException {
-        List<String> modules = new ArrayList<>();
-        for (String name :
-                Names.in(Files.readString(root.resolve("pom.xml")), "<module>([\\w-]+)<")) {
-            String pom = Files.readString(root.resolve(name).resolve("pom.xml"));
-            if (!pom.contains("<maven.deploy.skip>true") && !pom.contains("<packaging>pom")) {
-                modules.add(name);
-            }
-        }
-        return modules;
     }
 
     /** A jar without a module descriptor exports all of its packages. */

@@ -19,7 +19,7 @@ final class Names {
     static Set<String> released(String file, String regex) throws Exception {
         Set<String> names = new TreeSet<>();
         for (Release release : RELEASES) {
-            names.addAll(in(Files.readString(release.source().resolve(file)), regex));
+            names.addAll(in(Files.readString(Modules.resolve(release.source(), file)), regex));
         }
         return names;
     }

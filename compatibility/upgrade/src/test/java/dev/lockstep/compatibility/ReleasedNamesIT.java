@@ -25,7 +25,7 @@ class ReleasedNamesIT {
                     raft-spring-boot-starter/src/main/resources/META-INF/spring-configuration-metadata.json; "name": "([^"]+)"
                     """)
     void keysAndMetricsRemain(String file, String regex) throws Exception {
-        String after = Files.readString(Path.of("../..", file));
+        String after = Files.readString(Modules.resolve(Modules.CURRENT, file));
         assertThat(Names.in(after, regex)).containsAll(Names.released(file, regex));
     }
 

@@ -1,5 +1,6 @@
 package dev.lockstep.checks.leaks;
 
+import dev.lockstep.checks.PublishedModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -62,8 +63,7 @@ class LeakCoverageTest {
 
     private static Set<String> exportedPackages() throws IOException {
         Set<String> packages = new HashSet<>(OTHER_PACKAGES);
-        try (Stream<Path> modules = Files.list(Path.of(".."))) {
-            for (Path module : modules.toList()) {
+            for (Path module : PublishedModules.folders()) {
                 Path descriptor = module.resolve("src/main/java/module-info.java");
                 if (Files.exists(descriptor)) {
                     EXPORT.matcher(Files.readString(descriptor))
@@ -71,7 +71,6 @@ class LeakCoverageTest {
                             .forEach(export -> packages.add(export.group(1)));
                 }
             }
-        }
         for (String name : packages) {
             assertThat(
                             LeakCoverageTest.class.getResource(
