@@ -29,22 +29,22 @@
 
     <modules>
         <!-- Of the modules that are ready, the first starts first. Those that many others wait for come early. -->
-        <module>bom</module>
+        <module>extensions/bom</module>
         <module>raft-core</module>
         <module>raft-storage</module>
         <module>raft-transport-netty</module>
         <module>raft-storage-tools</module>
         <module>raft-testkit</module>
-        <module>raft-client</module>
-        <module>raft-metrics-micrometer</module>
-        <module>raft-coordination</module>
-        <module>raft-shards</module>
-        <module>raft-jackson</module>
-        <module>raft-rocksdb</module>
-        <module>raft-admin</module>
-        <module>raft-config</module>
+        <module>extensions/raft-client</module>
+        <module>extensions/raft-metrics-micrometer</module>
+        <module>extensions/raft-coordination</module>
+        <module>extensions/raft-shards</module>
+        <module>extensions/raft-jackson</module>
+        <module>extensions/raft-rocksdb</module>
+        <module>extensions/raft-admin</module>
+        <module>extensions/raft-config</module>
         <module>raft-cli</module>
-        <module>raft-spring-boot-starter</module>
+        <module>extensions/raft-spring-boot-starter</module>
         <module>examples</module>
         <module>raft-harness</module>
         <module>benchmarks</module>
@@ -847,10 +847,10 @@
             </properties>
         </profile>
         <profile>
-            <!-- Records which code the tests run; see coverage/pom.xml. -->
+            <!-- Records which code the tests run; see project-checks/coverage/pom.xml. -->
             <id>coverage</id>
             <modules>
-                <module>coverage</module>
+                <module>project-checks/coverage</module>
             </modules>
             <build>
                 <plugins>

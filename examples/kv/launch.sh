@@ -45,7 +45,7 @@ is_built() {
 is_up_to_date() {
     local jar
     jar=$(server_jar)
-    [ -z "$(find "$root"/pom.xml "$root"/raft-{core,config,storage,transport-netty,metrics-micrometer}/{pom.xml,src/main} "$here"/{pom.xml,src/main} -newer "$jar" -type f -print -quit 2>/dev/null)" ]
+    [ -z "$(find "$root"/pom.xml "$root"/{raft-{core,storage,transport-netty},extensions/raft-{config,metrics-micrometer}}/{pom.xml,src/main} "$here"/{pom.xml,src/main} -newer "$jar" -type f -print -quit 2>/dev/null)" ]
 }
 
 build() {

@@ -54,7 +54,7 @@ class MonitorsTest {
                         "raft-core",
                         "raft-storage",
                         "raft-transport-netty",
-                        "raft-metrics-micrometer")) {
+                        "extensions/raft-metrics-micrometer")) {
             try (Stream<Path> all = Files.walk(Path.of("..", module, "src/main/java"))) {
                 for (Path file : all.filter(f -> f.toString().endsWith(".java")).toList()) {
                     found.addAll(waitsIn(file.getFileName().toString(), Files.readString(file)));

@@ -1,0 +1,46 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+    <modelVersion>4.0.0</modelVersion>
+
+    <parent>
+        <groupId>dev.lockstep</groupId>
+        <artifactId>lockstep-parent</artifactId>
+        <version>0.9.0-SNAPSHOT</version>
+        <relativePath>../../pom.xml</relativePath>
+    </parent>
+
+    <artifactId>raft-config</artifactId>
+
+    <name>Lockstep Raft configuration</name>
+    <description>Builds a host from properties, a map or environment variables.</description>
+
+    <dependencies>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-core</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-storage</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-transport-netty</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-client</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>org.slf4j</groupId>
+            <artifactId>slf4j-api</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-admin</artifactId>
+            <optional>true</optional>
+        </dependency>
+    </dependencies>
+</project>
