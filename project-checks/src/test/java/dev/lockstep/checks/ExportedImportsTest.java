@@ -27,7 +27,8 @@ class ExportedImportsTest {
     private static final Pattern NAME = Pattern.compile("<Automatic-Module-Name>([\\w.]+)<");
 
     static Stream<Path> modulesWithoutDescriptor() throws IOException {
-        return PublishedModules.folders().stream().filter(module -> Files.notExists(descriptor(module)));
+        return PublishedModules.folders().stream()
+                .filter(module -> Files.notExists(descriptor(module)));
     }
 
     @ParameterizedTest

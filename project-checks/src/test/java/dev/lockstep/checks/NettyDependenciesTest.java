@@ -2,8 +2,6 @@ package dev.lockstep.checks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,21 +19,21 @@ class NettyDependenciesTest {
     @Test
     void librariesDeclareAllOfNettysCoreOrNoneAndNoNativeTransport() throws Exception {
         List<String> users = new ArrayList<>();
-            for (Path module : PublishedModules.folders()) {
-                List<String> artifacts = inherited(module.resolve("pom.xml"));
-                if (!artifacts.isEmpty()) {
-                    users.add(module.getFileName().toString());
-                    assertThat(artifacts)
-                            .as("%s", module)
-                            .contains(
-                                    "netty-common",
-                                    "netty-buffer",
-                                    "netty-resolver",
-                                    "netty-transport",
-                                    "netty-handler")
-                            .noneMatch(name -> name.matches("netty-(all|transport-.+)"));
-                }
+        for (Path module : PublishedModules.folders()) {
+            List<String> artifacts = inherited(module.resolve("pom.xml"));
+            if (!artifacts.isEmpty()) {
+                users.add(module.getFileName().toString());
+                assertThat(artifacts)
+                        .as("%s", module)
+                        .contains(
+                                "netty-common",
+                                "netty-buffer",
+                                "netty-resolver",
+                                "netty-transport",
+                                "netty-handler")
+                        .noneMatch(name -> name.matches("netty-(all|transport-.+)"));
             }
+        }
         assertThat(users).contains("raft-transport-netty", "raft-admin");
     }
 

@@ -11,7 +11,6 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.io.File;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -51,9 +50,9 @@ class PackageStructureTest {
     @Test
     void unexportedPackagesAreSmall() throws IOException {
         Map<String, Long> files = new TreeMap<>();
-            for (Path module : PublishedModules.folders()) {
-                files.putAll(filesOfUnexportedPackages(module.resolve("src/main/java")));
-            }
+        for (Path module : PublishedModules.folders()) {
+            files.putAll(filesOfUnexportedPackages(module.resolve("src/main/java")));
+        }
 
         assertThat(files)
                 .containsKeys("dev.lockstep.raft.cli", "dev.lockstep.raft.transport.netty.tls")

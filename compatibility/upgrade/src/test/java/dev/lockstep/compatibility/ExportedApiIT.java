@@ -10,10 +10,8 @@ import japicmp.filter.JavadocLikePackageFilter;
 import japicmp.model.JApiClass;
 import japicmp.output.OutputFilter;
 import japicmp.output.stdout.StdoutOutputGenerator;
-import java.io.IOException;
 import java.lang.module.ModuleDescriptor;
 import java.lang.module.ModuleFinder;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +34,8 @@ class ExportedApiIT {
     static List<Arguments> releasedModules() throws Exception {
         List<Arguments> modules = new ArrayList<>();
         for (Release release : Release.values()) {
-            Modules.names(release.source()).forEach(name -> modules.add(Arguments.of(release, name)));
+            Modules.names(release.source())
+                    .forEach(name -> modules.add(Arguments.of(release, name)));
         }
         return modules;
     }

@@ -1,12 +1,12 @@
 package dev.lockstep.checks.leaks;
 
-import dev.lockstep.checks.PublishedModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import dev.lockstep.checks.PublishedModules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -63,14 +62,14 @@ class LeakCoverageTest {
 
     private static Set<String> exportedPackages() throws IOException {
         Set<String> packages = new HashSet<>(OTHER_PACKAGES);
-            for (Path module : PublishedModules.folders()) {
-                Path descriptor = module.resolve("src/main/java/module-info.java");
-                if (Files.exists(descriptor)) {
-                    EXPORT.matcher(Files.readString(descriptor))
-                            .results()
-                            .forEach(export -> packages.add(export.group(1)));
-                }
+        for (Path module : PublishedModules.folders()) {
+            Path descriptor = module.resolve("src/main/java/module-info.java");
+            if (Files.exists(descriptor)) {
+                EXPORT.matcher(Files.readString(descriptor))
+                        .results()
+                        .forEach(export -> packages.add(export.group(1)));
             }
+        }
         for (String name : packages) {
             assertThat(
                             LeakCoverageTest.class.getResource(

@@ -99,7 +99,9 @@ class RolloutScriptTest {
 
     @Test
     void adminEndpointStillGivesTheVerdictThatTheScriptLooksFor() throws IOException {
-        Path source = Path.of("../../extensions/raft-admin/src/main/java/dev/lockstep/raft/admin/cluster");
+        Path source =
+                Path.of(
+                        "../../extensions/raft-admin/src/main/java/dev/lockstep/raft/admin/cluster");
         assertThat(source.resolve("ClusterSafety.java"))
                 .content()
                 .contains("\"no known group needs it");
