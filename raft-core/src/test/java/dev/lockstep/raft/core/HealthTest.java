@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
-import dev.lockstep.raft.core.health.Health;
+import dev.lockstep.raft.core.health.ReservedStalls;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.HeartbeatReply;
@@ -186,14 +186,14 @@ class HealthTest {
     @Test
     void drainedFollowerTakesOverFromAStalledLeaderButNotByPriority() {
         CoreProbe leader = CoreProbe.settledLeader(priority(50), 3, 5);
-        HeartbeatReply drained = stalled(Health.DRAINED_MILLIS);
+        HeartbeatReply drained = stalled(ReservedStalls.DRAINED_MILLIS);
         for (int i = 0; i < 40; i++) {
             heartbeats(leader, 1, drained, drained);
             leader.syncAll();
         }
         assertThat(leader.sent(TimeoutNow.class)).isEmpty();
         leader.propose(1); // never synced
-        leader.receive(3, new AppendAccepted(5, 2, Health.DRAINED_MILLIS));
+        leader.receive(3, new AppendAccepted(5, 2, ReservedStalls.DRAINED_MILLIS));
         heartbeats(leader, 16, drained, drained);
         assertThat(leader.sentTo(3, TimeoutNow.class)).hasSize(1);
     }

@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
-import dev.lockstep.raft.core.health.Health;
+import dev.lockstep.raft.core.health.ReservedStalls;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.HeartbeatReply;
@@ -100,9 +100,9 @@ class PromotionTest {
     }
 
     /** Returns the refusal of a {@code promote} step, or null. */
-    private String promote(boolean skipsComparison) {
+    private String promote(boolean skipsWaits) {
         var change = MembershipChange.builder().promote(learner.node().value()).build();
-        leader.event(new Event.ChangeMembership(1, change, skipsComparison));
+        leader.event(new Event.ChangeMembership(1, change, skipsWaits));
         var refusals = leader.effects(Effect.ChangeRefused.class);
         return refusals.isEmpty() ? null : refusals.get(0).reason();
     }
@@ -225,7 +225,7 @@ class PromotionTest {
     @Test
     void drainedLearnerDoesNotCountAsRestoring() {
         priority = 100;
-        stalledMillis = Health.DRAINED_MILLIS;
+        stalledMillis = ReservedStalls.DRAINED_MILLIS;
         start();
 
         assertThat(waitOfLearner()).isNull();
@@ -286,7 +286,7 @@ class PromotionTest {
     @Test
     void learnerThatSaysItDiffersIsNotPromoted() {
         priority = 100;
-        stalledMillis = Health.DIFFERS_MILLIS;
+        stalledMillis = ReservedStalls.DIFFERS_MILLIS;
         start();
 
         assertThat(waitOfLearner()).isEqualTo(DIFFERS);

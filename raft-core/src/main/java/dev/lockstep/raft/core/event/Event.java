@@ -151,11 +151,10 @@ public sealed interface Event {
     /**
      * A client requests a membership change, which only a leader accepts.
      *
-     * @param skipsComparison whether the requester cannot wait any longer for a learner's
-     *     comparison
+     * @param skipsWaits whether the requester is at its deadline, which ends the waits for a
+     *     learner's restore or comparison, and for joining voters
      */
-    record ChangeMembership(long id, MembershipChange change, boolean skipsComparison)
-            implements Event {
+    record ChangeMembership(long id, MembershipChange change, boolean skipsWaits) implements Event {
         public ChangeMembership(long id, MembershipChange change) {
             this(id, change, false);
         }

@@ -79,9 +79,9 @@ public final class DiskMonitor {
         return Math.max(env.electionTimeoutNanos() / 5, 2 * env.heartbeatNanos());
     }
 
-    /** Returns the longest stall with which a replica can still serve. */
-    public static long maxReportedNanos(Environment env) {
-        return env.electionTimeoutNanos() / 2 - 1;
+    /** A slow disk reports no more than failing snapshots, so that its replica can still serve. */
+    private static long maxReportedNanos(Environment env) {
+        return ReservedStalls.failingSnapshotsNanos(env);
     }
 
     /** Returns the stall that a replica with a slow disk reports at least. */

@@ -18,15 +18,6 @@ import dev.lockstep.raft.message.Standing;
  * still can, as in the rolling restart that raises the limit.
  */
 public final class Health {
-    /**
-     * The stall that a drained but otherwise healthy replica reports. A leader that does not know
-     * this value sees a long stall, and so avoids the replica too.
-     */
-    public static final long DRAINED_MILLIS = Integer.MAX_VALUE;
-
-    /** The stall that a replica reports while its state differs, so that it is no successor. */
-    public static final long DIFFERS_MILLIS = DRAINED_MILLIS - 1;
-
     private static final long NANOS_PER_MILLI = 1_000_000;
     private static final int WITHOUT_SNAPSHOT_TIMEOUTS = 10;
     private static final long NOT_FULL = Long.MIN_VALUE;
@@ -179,7 +170,9 @@ public final class Health {
 
     private long reported(long millis) {
         boolean healthy = millis * NANOS_PER_MILLI < env.electionTimeoutNanos() / 2;
-        return differs() ? DIFFERS_MILLIS : draining && healthy ? DRAINED_MILLIS : millis;
+        return differs()
+                ? ReservedStalls.DIFFERS_MILLIS
+                : draining && healthy ? ReservedStalls.DRAINED_MILLIS : millis;
     }
 
     public long stalledNanos() {
@@ -198,7 +191,7 @@ public final class Health {
         long ofStorage =
                 uncompactableSinceNanos == NOT_FULL
                         ? disk.reportedNanos()
-                        : DiskMonitor.maxReportedNanos(env);
+                        : ReservedStalls.failingSnapshotsNanos(env);
         return Math.max(readiness.delayNanos(), ofStorage);
     }
 

@@ -92,6 +92,6 @@ public final class Readiness {
     long delayNanos() {
         long wait = sampleIndex == 0 ? 0 : Math.max(previousWait, env.now() - sampledNanos);
         boolean unknown = closing || isRestoring() || replayIndex != 0 || missedIndex != 0;
-        return unknown ? Math.max(wait, env.electionTimeoutNanos()) : wait;
+        return unknown ? Math.max(wait, ReservedStalls.unknownLengthNanos(env)) : wait;
     }
 }

@@ -136,7 +136,7 @@ final class ChangePlan {
                                         + " add it as a voter instead, and it is promoted once it has"
                                         + " caught up";
                         case COMPARING ->
-                                ChangeRefusal.COMPARING.text
+                                ChangeRefusal.RESTORING_OR_COMPARING.text
                                         + "; try again, or add it as a voter, which waits for that";
                         case DIFFERS -> " " + wait.description();
                     };

@@ -5,8 +5,8 @@ package dev.lockstep.raft.core.membership;
  * so these sentences are part of the wire format.
  */
 public enum ChangeRefusal {
-    /** The change may be repeated without the comparison. */
-    COMPARING(" waits for its state to be compared with the voters'"),
+    /** The change may be repeated without the wait for a restore or a comparison. */
+    RESTORING_OR_COMPARING(" waits for its state to be compared with the voters'"),
     /** A replica that asks to join may stop asking. */
     ALREADY_MEMBER(" is already a member"),
     OTHER("");
@@ -20,8 +20,8 @@ public enum ChangeRefusal {
 
     /** Classifies a leader's refusal, or an error message that ends with one. */
     public static ChangeRefusal of(String refusal) {
-        if (refusal.contains(COMPARING.text)) {
-            return COMPARING;
+        if (refusal.contains(RESTORING_OR_COMPARING.text)) {
+            return RESTORING_OR_COMPARING;
         }
         return refusal.endsWith(ALREADY_MEMBER.text) ? ALREADY_MEMBER : OTHER;
     }

@@ -51,13 +51,13 @@ public final class Learners {
     /**
      * Returns the same as {@link #reasonToWait}, for a learner that is to be promoted.
      *
-     * @param skipsComparison whether the requester cannot wait any longer for a comparison. It
-     *     still waits for a learner that has shown a difference
+     * @param skipsWaits whether the requester cannot wait any longer for a restore or comparison.
+     *     It still waits for a learner that has shown a difference
      */
-    @Nullable PromotionWait request(ReplicaId learner, boolean skipsComparison) {
+    @Nullable PromotionWait request(ReplicaId learner, boolean skipsWaits) {
         tell(learner, PromotionGate::onWanted);
         PromotionWait reason = reasonToWait(learner);
-        return skipsComparison && reason == PromotionWait.COMPARING && !hasDiffered(learner)
+        return skipsWaits && reason == PromotionGate.RESTORING_OR_COMPARING && !hasDiffered(learner)
                 ? null
                 : reason;
     }
@@ -71,7 +71,7 @@ public final class Learners {
     /** Makes the gates that wait for a comparison start one, unless their learners ask for it. */
     public void compareWaiting() {
         gates.stream()
-                .filter(gate -> gate.reasonToWait() == PromotionWait.COMPARING)
+                .filter(gate -> gate.reasonToWait() == PromotionGate.RESTORING_OR_COMPARING)
                 .forEach(PromotionGate::onWanted);
     }
 

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.core.membership;
 
+import dev.lockstep.raft.core.health.ReservedStalls;
 import dev.lockstep.raft.core.log.LogView;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.state.Environment;
@@ -34,6 +35,9 @@ final class PromotionGate {
 
     /** Bounds the wait for a hash that never ends, which looks like a slow one. */
     static final int MAX_TIMEOUTS = 600;
+
+    /** The exported name covers both waits, because released hosts cannot tell them apart. */
+    static final PromotionWait RESTORING_OR_COMPARING = PromotionWait.COMPARING;
 
     final Progress learner;
     private final Environment env;
@@ -96,7 +100,7 @@ final class PromotionGate {
                 needsComparison()
                         ? isPossible && evidence.result == Standing.PENDING
                         : restore.isPending(reportedIndex);
-        return waits ? PromotionWait.COMPARING : null;
+        return waits ? RESTORING_OR_COMPARING : null;
     }
 
     private boolean isExempt() {
@@ -127,7 +131,7 @@ final class PromotionGate {
         catchUp.advance();
         fullNanos = leader.canCompare() ? 0 : fullNanos + env.heartbeatNanos();
         restore.onHeartbeat(catchUp.isDone());
-        if (!isWanted || reasonToWait() != PromotionWait.COMPARING) {
+        if (!isWanted || reasonToWait() != RESTORING_OR_COMPARING) {
             return;
         }
         if (!needsComparison()) {
@@ -138,8 +142,8 @@ final class PromotionGate {
         // The time of a restore does not count, because no hash can precede its end.
         boolean isRestoring =
                 reportedIndex <= evidence.afterIndex
-                        && learner.isStalledFor(env.electionTimeoutNanos());
-        if (reasonToWait() == PromotionWait.COMPARING && !isRestoring) {
+                        && learner.isStalledFor(ReservedStalls.unknownLengthNanos(env));
+        if (reasonToWait() == RESTORING_OR_COMPARING && !isRestoring) {
             keepWaiting();
         }
     }

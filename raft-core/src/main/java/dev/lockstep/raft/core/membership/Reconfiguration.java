@@ -114,7 +114,7 @@ public final class Reconfiguration {
     }
 
     /** Starts or refuses a requested change. */
-    public void change(long id, MembershipChange change, boolean skipsComparison) {
+    public void change(long id, MembershipChange change, boolean skipsWaits) {
         String busy = busy();
         if (busy != null) {
             ReplicaId leaving = joinsWhileBeingRemoved(change);
@@ -127,7 +127,7 @@ public final class Reconfiguration {
         }
         completeRequest(); // the previous change may have committed since the last drain
         VoterSwap swap = new VoterSwap(change, configurations, followers, learners);
-        ChangePlan plan = newPlan(skipsComparison);
+        ChangePlan plan = newPlan(skipsWaits);
         String refusal = swap.isExpected() ? plan.refusal(swap.stepsLeft()) : stale(change);
         if (refusal != null) {
             outbox.add(
@@ -138,7 +138,7 @@ public final class Reconfiguration {
                                     || change.steps().stream().anyMatch(this::awaitsMeasurement)));
             return;
         }
-        boolean isAtDeadline = skipsComparison && quorumMissing(plan.target()) == null;
+        boolean isAtDeadline = skipsWaits && quorumMissing(plan.target()) == null;
         Effect.ChangeRefused wait = swap.refusal(id, plan.target(), isAtDeadline);
         if (wait == null) {
             begin(id, plan.target());
@@ -153,13 +153,13 @@ public final class Reconfiguration {
         }
     }
 
-    private ChangePlan newPlan(boolean skipsComparison) {
+    private ChangePlan newPlan(boolean skipsWaits) {
         Membership current = configurations.membership();
         return new ChangePlan(
                 current,
                 node -> recentNonMember(node, current),
                 node -> nonMembers.on(node, current),
-                learner -> learners.request(learner, skipsComparison));
+                learner -> learners.request(learner, skipsWaits));
     }
 
     private String stale(MembershipChange change) {

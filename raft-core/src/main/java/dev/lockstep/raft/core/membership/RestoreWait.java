@@ -1,5 +1,6 @@
 package dev.lockstep.raft.core.membership;
 
+import dev.lockstep.raft.core.health.ReservedStalls;
 import dev.lockstep.raft.core.log.LogView;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.state.Environment;
@@ -46,18 +47,18 @@ final class RestoreWait {
     }
 
     private boolean isStalled() {
-        return learner.isStalledFor(env.electionTimeoutNanos());
+        return learner.isStalledFor(ReservedStalls.unknownLengthNanos(env));
     }
 
     /**
      * A stall is the longer of two consecutive waits for committed entries (see {@code Readiness}).
-     * If both began after the learner had the log, it has applied that log. A stall of exactly one
-     * timeout stands for work of unknown length.
+     * If both began after the learner had the log, it has applied that log.
      */
     private boolean lagsSteadily() {
         long timeoutNanos = env.electionTimeoutNanos();
         long lagNanos = learner.stalledMillis() * 1_000_000;
-        return lagNanos > timeoutNanos && 2 * lagNanos + timeoutNanos < stalledNanos;
+        boolean isMeasured = lagNanos > ReservedStalls.unknownLengthNanos(env);
+        return isMeasured && 2 * lagNanos + timeoutNanos < stalledNanos;
     }
 
     /** Starts the wait again if the learner has lost touch with the log, or is not stalled. */

@@ -2,6 +2,7 @@ package dev.lockstep.raft.core.placement;
 
 import dev.lockstep.raft.core.health.DiskMonitor;
 import dev.lockstep.raft.core.health.Health;
+import dev.lockstep.raft.core.health.ReservedStalls;
 import dev.lockstep.raft.core.health.TransferBackoff;
 import dev.lockstep.raft.core.log.CommitQueue;
 import dev.lockstep.raft.core.progress.Progress;
@@ -218,7 +219,7 @@ public final class LeaderTransferPolicy {
      * one would hand leadership back.
      */
     private @Nullable Progress compactingSuccessor() {
-        long limitMillis = DiskMonitor.maxReportedNanos(env) / NANOS_PER_MILLI;
+        long limitMillis = ReservedStalls.failingSnapshotsNanos(env) / NANOS_PER_MILLI;
         if (env.now() - nextStallTransferNanos < 0
                 || !followersCanCommit(health.uncompactableSinceNanos(), limitMillis)) {
             return null;

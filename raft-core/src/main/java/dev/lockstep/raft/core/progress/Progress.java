@@ -1,6 +1,6 @@
 package dev.lockstep.raft.core.progress;
 
-import dev.lockstep.raft.core.health.Health;
+import dev.lockstep.raft.core.health.ReservedStalls;
 import dev.lockstep.raft.core.health.WriteLatency;
 import dev.lockstep.raft.core.log.IndexQueue;
 import dev.lockstep.raft.core.state.Environment;
@@ -312,8 +312,8 @@ public final class Progress {
     }
 
     public void health(long millis) {
-        drained = millis == Health.DRAINED_MILLIS;
-        differs = millis == Health.DIFFERS_MILLIS;
+        drained = millis == ReservedStalls.DRAINED_MILLIS;
+        differs = millis == ReservedStalls.DIFFERS_MILLIS;
         stalledMillis = drained || differs ? 0 : millis;
     }
 

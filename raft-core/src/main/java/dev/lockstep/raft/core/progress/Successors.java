@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * delays its own campaign until the restore ends, or until it has outwaited the longest election
  * timer of any other voter (three timeouts).
  *
- * <p>A healthy follower on a drained host reports {@code Health.DRAINED_MILLIS}. It is then a
- * successor only for a leader that is stalled or leaving. It campaigns as usual, so a group of
+ * <p>A healthy follower on a drained host reports {@code ReservedStalls.DRAINED_MILLIS}. It is then
+ * a successor only for a leader that is stalled or leaving. It campaigns as usual, so a group of
  * drained hosts stays available. A drained leader does not quiesce, and hands over as soon as a
  * voter that is not drained can serve.
  */

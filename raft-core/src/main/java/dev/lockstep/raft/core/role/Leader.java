@@ -539,7 +539,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     @Override
     public void onChangeMembership(Event.ChangeMembership request) {
         if (!quiescence.postpones(request)) {
-            reconfiguration.change(request.id(), request.change(), request.skipsComparison());
+            reconfiguration.change(request.id(), request.change(), request.skipsWaits());
         }
     }
 

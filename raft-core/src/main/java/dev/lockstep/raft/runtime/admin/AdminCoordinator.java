@@ -177,15 +177,14 @@ public final class AdminCoordinator {
      * Starts a membership change for a local caller.
      *
      * @param untilNanos the deadline for completing the waiter
-     * @param skipsComparisonAtDeadline whether a learner is promoted without its comparison if the
-     *     call would otherwise fail. Applications rely on that timeout; automatic changes are
-     *     repeated
+     * @param promotesAtDeadline whether a learner is promoted without its comparison if the call
+     *     would otherwise fail. Applications rely on that timeout; automatic changes are repeated
      * @param stopped the fault that halted the replica, or null if it is running
      */
     public void change(
             MembershipChange change,
             long untilNanos,
-            boolean skipsComparisonAtDeadline,
+            boolean promotesAtDeadline,
             Waiter<Configuration> waiter,
             @Nullable Fault stopped) {
         long id = replica.nextId();
@@ -194,10 +193,10 @@ public final class AdminCoordinator {
         long replyNanos = replica.options().proposalTimeout().toNanos() / REPLY_MARGIN_DIVISOR;
         long marginNanos = Math.min(replica.options().electionTimeout().toNanos(), replyNanos);
         Pending added = changes().add(id, change, waiter, untilNanos - marginNanos);
-        if (skipsComparisonAtDeadline || added.mayAwaitJoiners()) {
+        if (promotesAtDeadline || added.mayAwaitJoiners()) {
             // Attempts are a heartbeat apart, and another margin is left for repeating the last.
             long pauseNanos = replica.options().heartbeatInterval().toNanos();
-            added.skipsComparisonAtNanos = added.retryUntilNanos - marginNanos - pauseNanos;
+            added.skipsWaitsAtNanos = added.retryUntilNanos - marginNanos - pauseNanos;
         }
         if (stopped != null) {
             changes().refused(id, "this replica has stopped: " + stopped);
@@ -235,13 +234,11 @@ public final class AdminCoordinator {
      * that only one replica is responsible for it when the leader changes.
      *
      * @param ticket the requester and its request ID
-     * @param skipsComparison whether the requester has no time left for a learner's comparison
+     * @param skipsWaits whether the requester is at its deadline, which ends the waits for a
+     *     learner's restore or comparison, and for joining voters
      */
     public void changeFor(
-            Ticket ticket,
-            ReplyCompletion requester,
-            MembershipChange change,
-            boolean skipsComparison) {
+            Ticket ticket, ReplyCompletion requester, MembershipChange change, boolean skipsWaits) {
         long id = replica.nextId();
         if (requests().requested.isKnown(ticket, requester)) {
             return;
@@ -252,8 +249,7 @@ public final class AdminCoordinator {
         }
         dialNewNodes(change);
         Waiter<Configuration> waiter = requests().requested.add(ticket, id, requester);
-        changes().add(id, change, waiter, loop.clock().nanoTime()).skipsComparison =
-                skipsComparison;
+        changes().add(id, change, waiter, loop.clock().nanoTime()).skipsWaits = skipsWaits;
         long timeoutNanos = replica.options().proposalTimeout().toNanos();
         submit(id, new HashSet<>(List.of(Objects.requireNonNull(ticket.origin()))));
         long limitNanos = timeoutNanos - timeoutNanos / REPLY_MARGIN_DIVISOR;
@@ -313,7 +309,7 @@ public final class AdminCoordinator {
         }
         if (silent.isEmpty()) {
             pending.local = true;
-            replica.step(new Event.ChangeMembership(id, pending.change, pending.skipsComparison));
+            replica.step(new Event.ChangeMembership(id, pending.change, pending.skipsWaits));
             return;
         }
         changes().postponed(id, "the new replica on " + silent + " has not responded");
@@ -428,11 +424,11 @@ public final class AdminCoordinator {
     private void retry(long id, String reason) {
         changes().postponed(id, reason);
         Pending pending = changes().get(id);
-        if (pending == null || !pending.mustSkipComparison(loop.clock().nanoTime())) {
+        if (pending == null || !pending.mustSkipWaits(loop.clock().nanoTime())) {
             requestLater(id);
             return;
         }
-        pending.skipsComparison = true;
+        pending.skipsWaits = true;
         if (pending.promotes()) {
             LOG.warn(
                     "{}: the change {} no longer waits for the learner's comparison, because the call would"

@@ -64,11 +64,11 @@ final class PendingChanges {
         /** The reason why the last attempt did not start. */
         String refusal = "no leader could be reached among this host's peers";
 
-        /** Whether the requester cannot wait any longer for a learner's comparison. */
-        boolean skipsComparison;
+        /** Whether the requester cannot wait any longer for a restore, comparison or joiner. */
+        boolean skipsWaits;
 
-        /** When the requester stops waiting for a comparison, or null for never. */
-        @Nullable Long skipsComparisonAtNanos;
+        /** When the requester stops waiting for those, or null for never. */
+        @Nullable Long skipsWaitsAtNanos;
 
         /** The number of the latest attempt, which supersedes the earlier ones. */
         int attempts;
@@ -93,16 +93,17 @@ final class PendingChanges {
         /** Returns the request to send to a leader now. */
         PeerRequest.Change nextRequest() {
             return new PeerRequest.Change(
-                    id, change, skipsComparison || !(promotes() || mayAwaitJoiners()));
+                    id, change, skipsWaits || !(promotes() || mayAwaitJoiners()));
         }
 
-        /** Returns whether a comparison delayed the last attempt, and must not delay the next. */
-        boolean mustSkipComparison(long nowNanos) {
-            return !skipsComparison
-                    && skipsComparisonAtNanos != null
-                    && nowNanos - skipsComparisonAtNanos >= 0
+        /** Returns whether such a wait delayed the last attempt, and must not delay the next. */
+        boolean mustSkipWaits(long nowNanos) {
+            return !skipsWaits
+                    && skipsWaitsAtNanos != null
+                    && nowNanos - skipsWaitsAtNanos >= 0
                     && !waiter.future().isDone()
-                    && (mayAwaitJoiners() || ChangeRefusal.of(refusal) == ChangeRefusal.COMPARING);
+                    && (mayAwaitJoiners()
+                            || ChangeRefusal.of(refusal) == ChangeRefusal.RESTORING_OR_COMPARING);
         }
 
         boolean promotes() {
@@ -211,7 +212,7 @@ final class PendingChanges {
             return;
         }
         List<ReplicaId> joining = configuration.membership().joining();
-        if (pending.skipsComparison && pending.mayAwaitJoiners() && !joining.isEmpty()) {
+        if (pending.skipsWaits && pending.mayAwaitJoiners() && !joining.isEmpty()) {
             LOG.warn(
                     "{}: the change {} did not wait until {} could vote, so the group has fewer"
                             + " voters for now. Wait for awaitVoter before you stop a host or"

@@ -204,13 +204,13 @@ public final class OperatorHandle {
 
     /** Does the same, and says whether a promotion may skip a comparison to meet its deadline. */
     public CompletableFuture<Configuration> changeMembers(
-            MembershipChange change, boolean skipsComparisonAtDeadline) {
+            MembershipChange change, boolean promotesAtDeadline) {
         long untilNanos = group.deadlineNanos();
         return submit(
                 quorumCall(),
                 true,
                 (open, waiter) ->
-                        open.admin().change(change, untilNanos, skipsComparisonAtDeadline, waiter));
+                        open.admin().change(change, untilNanos, promotesAtDeadline, waiter));
     }
 
     private <T> PendingCall<T> newCall() {

@@ -40,9 +40,10 @@ public sealed interface PeerRequest<R> {
      * Asks the leader to change the membership. Repeated until the outcome counts as unknown.
      *
      * @param changeId the number that all attempts of the change share
-     * @param skipsComparison whether the requester cannot wait for a learner's comparison
+     * @param skipsWaits whether the requester is at its deadline, which ends the waits for a
+     *     learner's restore or comparison, and for joining voters
      */
-    record Change(long changeId, MembershipChange change, boolean skipsComparison)
+    record Change(long changeId, MembershipChange change, boolean skipsWaits)
             implements PeerRequest<ProposalReply> {
         @Override
         public long id() {

@@ -57,7 +57,7 @@ public final class PeerRequestFormat {
      * released transport would drop another field or message, and older leaders just echo the bit.
      */
     static long idOf(PeerRequest.Change request) {
-        return request.skipsComparison() ? request.changeId() : request.changeId() | Long.MIN_VALUE;
+        return request.skipsWaits() ? request.changeId() : request.changeId() | Long.MIN_VALUE;
     }
 
     private static PeerRequest.Change change(RequestChange message) {

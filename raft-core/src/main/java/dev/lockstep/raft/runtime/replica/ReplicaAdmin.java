@@ -142,10 +142,10 @@ public final class ReplicaAdmin implements AdminOwner {
     public void change(
             MembershipChange change,
             long untilNanos,
-            boolean skipsComparisonAtDeadline,
+            boolean promotesAtDeadline,
             Waiter<Configuration> waiter) {
         coordinator.change(
-                change, untilNanos, skipsComparisonAtDeadline, waiter, driver.announced().fault());
+                change, untilNanos, promotesAtDeadline, waiter, driver.announced().fault());
     }
 
     /** Obtains the leader's count of the other members that have persisted the index. */

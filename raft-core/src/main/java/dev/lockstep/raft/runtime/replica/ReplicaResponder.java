@@ -68,7 +68,7 @@ record ReplicaResponder(
                 new Ticket(from, request.changeId()),
                 reply,
                 request.change(),
-                request.skipsComparison());
+                request.skipsWaits());
     }
 
     @Override
