@@ -124,8 +124,8 @@ final class ReplayComparison<C, R> {
                     "the logs differ, so the states cannot be compared. The end of one is"
                             + " uncommitted, or the replicas have different histories.");
         }
-        String state = StateDifference.between(first, second);
-        return state == null ? null : atFirstCommonIndex(index, state);
+        StateDifference state = StateDifference.between(first, second);
+        return state.exists() ? atFirstCommonIndex(index, state) : null;
     }
 
     /**
@@ -136,8 +136,8 @@ final class ReplayComparison<C, R> {
             ReplayedReplica<?, ?> halted, ReplayedReplica<?, ?> later) throws IOException {
         halted.reloadAt(halted.starts().first());
         later.reloadAt(later.starts().first());
-        String state = StateDifference.ofMachines(first, second);
-        return state == null
+        StateDifference state = StateDifference.ofMachines(first, second);
+        return !state.exists()
                 ? null
                 : new ReplayDifference<>(
                         Kind.BEFORE_LOG,
@@ -149,10 +149,15 @@ final class ReplayComparison<C, R> {
                                         + " sure, use an older backup, or a healthy host's"
                                         + " directory and store while its log still has those"
                                         + " commands. Here, %s")
-                                .formatted(halted, halted.index(), later, later.index(), state));
+                                .formatted(
+                                        halted,
+                                        halted.index(),
+                                        later,
+                                        later.index(),
+                                        state.description()));
     }
 
-    private ReplayDifference<C, R> atFirstCommonIndex(long index, String state) {
+    private ReplayDifference<C, R> atFirstCommonIndex(long index, StateDifference state) {
         ReplayedReplica<?, ?> stored = first.startsFromStore() ? first : second;
         ReplayedReplica<?, ?> other = stored == first ? second : first;
         if (stored.startsFromStore()
@@ -168,7 +173,7 @@ final class ReplayComparison<C, R> {
                             + stored
                             + " is not the replayed state: its host ran other code, or apply is not"
                             + " deterministic. Here, "
-                            + state);
+                            + state.description());
         }
         return new ReplayDifference<>(
                 Kind.BEFORE_LOG,
@@ -177,7 +182,7 @@ final class ReplayComparison<C, R> {
                 null,
                 "the replicas already differ at the first index that both can reach."
                         + " An older backup may show where this began. Here, "
-                        + state);
+                        + state.description());
     }
 
     /**
@@ -199,8 +204,8 @@ final class ReplayComparison<C, R> {
                     return null;
                 }
                 reference.reloadAt(index);
-                String state = StateDifference.ofMachines(reference, kept);
-                return state == null
+                StateDifference state = StateDifference.ofMachines(reference, kept);
+                return !state.exists()
                         ? null
                         : new ReplayDifference<>(
                                 Kind.SNAPSHOT,
@@ -211,16 +216,17 @@ final class ReplayComparison<C, R> {
                                         + " did not halt with the replayed state: its host ran"
                                         + " other code, apply is not deterministic, or a query"
                                         + " changed the state. Here, "
-                                        + state);
+                                        + state.description());
             }
         }
     }
 
     private @Nullable ReplayDifference<C, R> inLogs(long from, long to) throws IOException {
-        String atStart = reloadAt(from);
-        if (atStart != null) {
+        StateDifference atStart = reloadAt(from);
+        if (atStart.exists()) {
             return from == 0
-                    ? new ReplayDifference<>(Kind.STATE, 0, 0, null, "initially, " + atStart)
+                    ? new ReplayDifference<>(
+                            Kind.STATE, 0, 0, null, "initially, " + atStart.description())
                     : atFirstCommonIndex(from, atStart);
         }
         ReplayDifference<C, R> found = scan(to);
@@ -228,7 +234,7 @@ final class ReplayComparison<C, R> {
                 && found.earliestIndex() < found.index()
                 && (found.kind() == Kind.STATE || found.kind() == Kind.RESULT)) {
             ReplayDifference<C, R> closer =
-                    reloadAt(found.earliestIndex() - 1) == null ? scan(found.index()) : null;
+                    reloadAt(found.earliestIndex() - 1).exists() ? null : scan(found.index());
             if (closer == null) {
                 break; // the state machine does not repeat itself, so only the interval is known
             }
@@ -237,7 +243,7 @@ final class ReplayComparison<C, R> {
         return found;
     }
 
-    private @Nullable String reloadAt(long index) throws IOException {
+    private StateDifference reloadAt(long index) throws IOException {
         first.reloadAt(index);
         second.reloadAt(index);
         return StateDifference.between(first, second);
@@ -274,9 +280,10 @@ final class ReplayComparison<C, R> {
             }
             boolean stored = hasSnapshot(first, index) || hasSnapshot(second, index);
             if (stored || index == to || index - equalAt >= stride) {
-                String state = StateDifference.between(first, second);
-                if (state != null) {
-                    return new ReplayDifference<>(Kind.STATE, equalAt + 1, index, cause, state);
+                StateDifference state = StateDifference.between(first, second);
+                if (state.exists()) {
+                    return new ReplayDifference<>(
+                            Kind.STATE, equalAt + 1, index, cause, state.description());
                 }
                 equalAt = index;
             }
@@ -291,10 +298,11 @@ final class ReplayComparison<C, R> {
     /** Compares the states between the last sample and the entry that has ended a scan. */
     private @Nullable ReplayDifference<C, R> stateBefore(long index, long equalAt)
             throws IOException {
-        String state = reloadAt(equalAt);
-        return state == null
+        StateDifference state = reloadAt(equalAt);
+        return !state.exists()
                 ? scan(index - 1)
-                : new ReplayDifference<>(Kind.STATE, Math.min(1, equalAt), equalAt, null, state);
+                : new ReplayDifference<>(
+                        Kind.STATE, Math.min(1, equalAt), equalAt, null, state.description());
     }
 
     private ReplayDifference<C, R> differentEntries(Entry one, Entry other) {
@@ -311,11 +319,11 @@ final class ReplayComparison<C, R> {
         ReplayedReplica<?, ?> suspect = hasSnapshot(first, index) ? first : second;
         suspect.load(index);
         if (suspect == first && hasSnapshot(second, index)) {
-            suspect = StateDifference.between(first, second) == null ? second : first;
+            suspect = StateDifference.between(first, second).exists() ? first : second;
             second.load(index);
         }
-        String state = StateDifference.between(first, second);
-        if (state == null) {
+        StateDifference state = StateDifference.between(first, second);
+        if (!state.exists()) {
             return null;
         }
         return new ReplayDifference<>(
@@ -327,7 +335,7 @@ final class ReplayComparison<C, R> {
                         + suspect
                         + " is not the replayed state: its host ran other code, apply is not"
                         + " deterministic, or restore loses something. Here, "
-                        + state);
+                        + state.description());
     }
 
     private static boolean hasSnapshot(ReplayedReplica<?, ?> replica, long index) {

@@ -19,41 +19,54 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.OptionalLong;
-import org.jspecify.annotations.Nullable;
 
-/** Compares the states of two replays at the same index. */
-final class StateDifference {
+/**
+ * The result of comparing the states of two replays at the same index.
+ *
+ * @param description how they differ, or empty if they do not
+ */
+record StateDifference(String description) {
+    static final StateDifference NONE = new StateDifference("");
+
     /** The bytes shown on each side of the first one that differs. */
     private static final int CONTEXT_BYTES = 60;
 
-    private StateDifference() {}
+    boolean exists() {
+        return !description.isEmpty();
+    }
 
-    /** Describes the difference, or returns null if there is none. */
-    static @Nullable String between(ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second)
+    /** Puts a more general finding before this one. */
+    private StateDifference after(String finding) {
+        return new StateDifference(finding + description);
+    }
+
+    /** Compares the state machines, the log hashes and the sessions. */
+    static StateDifference between(ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second)
             throws IOException {
         if (first.machine() == second.machine()) {
             throw new IllegalArgumentException("each replay needs a state machine of its own");
         }
-        String machines = ofMachines(first, second);
+        StateDifference machines = ofMachines(first, second);
         StateHash one = first.libraryHash();
         StateHash other = second.libraryHash();
-        if (machines != null || one == null || other == null) {
+        if (machines.exists() || one == null || other == null) {
             return machines;
         }
         if (one.log() != other.log()) {
-            return "the applied entries differ, so the replicas have different histories";
+            return new StateDifference(
+                    "the applied entries differ, so the replicas have different histories");
         }
         // Another release may encode the same results differently.
         return one.sessions() == other.sessions() || !isSameRelease(first, second)
-                ? null
-                : "the client sessions or the results that they retain differ";
+                ? NONE
+                : new StateDifference("the client sessions or the results that they retain differ");
     }
 
     /** Like {@link #between}, but ignores the log hashes and the sessions. */
-    static @Nullable String ofMachines(ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second)
+    static StateDifference ofMachines(ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second)
             throws IOException {
-        String direct = directly(first, second);
-        if (direct == null || isSameRelease(first, second) || areStores(first, second)) {
+        StateDifference direct = directly(first, second);
+        if (!direct.exists() || isSameRelease(first, second) || areStores(first, second)) {
             return direct;
         }
         // One direction alone would hide whatever that release's restore drops.
@@ -69,15 +82,18 @@ final class StateDifference {
             try (ReplayedReplica<?, ?> copy =
                     reader.scratch(writer + ", read by the other release")) {
                 if (transfer(writer.machine(), copy.machine())) {
-                    String found = reader == first ? directly(first, copy) : directly(copy, second);
-                    if (found != null) {
+                    StateDifference found =
+                            reader == first ? directly(first, copy) : directly(copy, second);
+                    if (found.exists()) {
                         return found;
                     }
                     compared = true;
                 }
             }
         }
-        return compared ? null : "neither release could be given the other's state, and " + direct;
+        return compared
+                ? NONE
+                : direct.after("neither release could be given the other's state, and ");
     }
 
     static boolean isSameRelease(ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second) {
@@ -142,7 +158,7 @@ final class StateDifference {
         }
     }
 
-    private static @Nullable String directly(
+    private static StateDifference directly(
             ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second) throws IOException {
         StateHasher oneHasher = first.hasher();
         StateHasher otherHasher = second.hasher();
@@ -160,27 +176,29 @@ final class StateDifference {
             equal = one.equals(other);
         }
         if (equal) {
-            return null;
+            return NONE;
         }
-        String path = firstPath(first, second);
-        if (path != null) {
-            return "the state hashes differ, and " + path;
+        StateDifference path = firstPath(first, second);
+        if (path.exists()) {
+            return path.after("the state hashes differ, and ");
         }
         if (holdsFiles(first, second) || hasUncommittedCommands(first, second)) {
-            return "the state hashes differ"
-                    + (areComparable(first, second)
-                            ? ", but the contents are equal"
-                            : ". Implement ComparableState to see where");
+            return new StateDifference(
+                    "the state hashes differ"
+                            + (areComparable(first, second)
+                                    ? ", but the contents are equal"
+                                    : ". Implement ComparableState to see where"));
         }
-        String bytes = ofSnapshots(first, second);
-        return "the state hashes differ, "
-                + (bytes == null ? "but the snapshots are equal" : "and " + bytes);
+        StateDifference bytes = ofSnapshots(first, second);
+        return bytes.exists()
+                ? bytes.after("the state hashes differ, and ")
+                : new StateDifference("the state hashes differ, but the snapshots are equal");
     }
 
-    private static @Nullable String withoutHashes(
+    private static StateDifference withoutHashes(
             ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second) throws IOException {
-        String path = firstPath(first, second);
-        if (path != null || (areStores(first, second) && areComparable(first, second))) {
+        StateDifference path = firstPath(first, second);
+        if (path.exists() || (areStores(first, second) && areComparable(first, second))) {
             return path;
         }
         if (hasUncommittedCommands(first, second)) {
@@ -188,11 +206,11 @@ final class StateDifference {
                     "the states cannot be compared: a replay commits nothing to a copied store, so"
                             + " it cannot take a snapshot. Implement stateHash or ComparableState.");
         }
-        String bytes = ofSnapshots(first, second);
-        return bytes != null && holdsFiles(first, second)
-                ? "the checkpoints differ, as a database's files can for equal states."
-                        + " Implement stateHash or ComparableState to be sure. Here, "
-                        + bytes
+        StateDifference bytes = ofSnapshots(first, second);
+        return bytes.exists() && holdsFiles(first, second)
+                ? bytes.after(
+                        "the checkpoints differ, as a database's files can for equal states."
+                                + " Implement stateHash or ComparableState to be sure. Here, ")
                 : bytes;
     }
 
@@ -207,20 +225,26 @@ final class StateDifference {
     }
 
     /** Names the first path that differs, if the state machines can. */
-    private static @Nullable String firstPath(
+    private static StateDifference firstPath(
             ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second) {
         ComparableState.Difference found =
                 areComparable(first, second)
                         ? Wrappers.firstDifference(first.machine(), second.machine())
                         : null;
         return found == null
-                ? null
-                : "the first difference is at %s:\n  %s: %s\n  %s: %s"
-                        .formatted(found.path(), first, found.value(), second, found.otherValue());
+                ? NONE
+                : new StateDifference(
+                        "the first difference is at %s:\n  %s: %s\n  %s: %s"
+                                .formatted(
+                                        found.path(),
+                                        first,
+                                        found.value(),
+                                        second,
+                                        found.otherValue()));
     }
 
     /** Uses temporary files, because the heap already holds two states. */
-    private static @Nullable String ofSnapshots(
+    private static StateDifference ofSnapshots(
             ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second) throws IOException {
         Path directory = Files.createTempDirectory("lockstep-replay");
         Path one = directory.resolve("first");
@@ -230,17 +254,18 @@ final class StateDifference {
             write(second.machine(), other);
             long offset = Files.mismatch(one, other);
             return offset < 0
-                    ? null
-                    : "the snapshots differ at byte "
-                            + offset
-                            + ":\n  "
-                            + first
-                            + ": "
-                            + excerpt(one, offset)
-                            + "\n  "
-                            + second
-                            + ": "
-                            + excerpt(other, offset);
+                    ? NONE
+                    : new StateDifference(
+                            "the snapshots differ at byte "
+                                    + offset
+                                    + ":\n  "
+                                    + first
+                                    + ": "
+                                    + excerpt(one, offset)
+                                    + "\n  "
+                                    + second
+                                    + ": "
+                                    + excerpt(other, offset));
         } finally {
             Files.deleteIfExists(one);
             Files.deleteIfExists(other);

@@ -112,7 +112,6 @@ public final class SharedLog implements LogStore {
         this.reader = new EntryReader(disk, segments);
         CorruptSegments corruptSegments = recovery.corruptSegments();
         corruptSegments.found().forEach(segments::markCorrupt);
-        Cleaner cleaner = new Cleaner(replicas, segments, writer, reader, bound, corruptSegments);
         this.reclaimer =
                 new SpaceReclaimer(
                         disk,
@@ -120,7 +119,7 @@ public final class SharedLog implements LogStore {
                         segments,
                         preallocator,
                         writer,
-                        cleaner,
+                        reader,
                         bound,
                         corruptSegments,
                         snapshots);

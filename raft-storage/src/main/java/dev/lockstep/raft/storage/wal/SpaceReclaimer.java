@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.storage.index.CorruptSegments;
+import dev.lockstep.raft.storage.index.EntryReader;
 import dev.lockstep.raft.storage.index.ReplicaLog;
 import dev.lockstep.raft.storage.index.Replicas;
 import dev.lockstep.raft.storage.io.DiskIo;
@@ -35,7 +36,10 @@ final class SpaceReclaimer {
     private final Segments segments;
     private final SegmentPreallocator preallocator;
     private final WalWriter writer;
+    private final CleaningPlan plan;
+    private final SnapshotRequests requests;
     private final Cleaner cleaner;
+    private final SweepTrigger sweeps;
     private final LogSizeLimit bound;
     private final CorruptSegments corruptSegments;
     private final SnapshotFiles snapshots;
@@ -65,7 +69,7 @@ final class SpaceReclaimer {
             Segments segments,
             SegmentPreallocator preallocator,
             WalWriter writer,
-            Cleaner cleaner,
+            EntryReader reader,
             LogSizeLimit bound,
             CorruptSegments corruptSegments,
             SnapshotFiles snapshots) {
@@ -75,7 +79,11 @@ final class SpaceReclaimer {
         this.segments = segments;
         this.preallocator = preallocator;
         this.writer = writer;
-        this.cleaner = cleaner;
+        this.plan = new CleaningPlan(replicas, segments, writer, bound, corruptSegments);
+        this.requests = new SnapshotRequests(replicas, segments, writer, bound, plan);
+        this.cleaner =
+                new Cleaner(segments, writer, reader, bound, corruptSegments, plan, requests);
+        this.sweeps = new SweepTrigger(replicas, segments, bound, plan, cleaner);
         this.bound = bound;
         this.corruptSegments = corruptSegments;
     }
@@ -87,7 +95,7 @@ final class SpaceReclaimer {
 
     /** Notes a replica's write. */
     void appended(ReplicaLog replica) {
-        cleaner.appended(replica);
+        sweeps.appended(replica);
     }
 
     /** Updates {@link #usedBytes}. */
@@ -123,7 +131,7 @@ final class SpaceReclaimer {
     /** Appends the next step of copied entries, for the coming sync to make durable. */
     void beforeSync() throws IOException {
         adjustLimit();
-        cleaner.sweepIfDue();
+        sweeps.sweepIfDue();
         cleaner.copy();
     }
 
@@ -136,7 +144,7 @@ final class SpaceReclaimer {
         boolean freed = (mayFree || copied || freeing != null) && freeSegments();
         if (mayFree && freed) {
             mayFree = false;
-            cleaner.plan();
+            plan.update();
         }
     }
 
@@ -155,7 +163,7 @@ final class SpaceReclaimer {
     }
 
     List<GroupId> crowding() {
-        return cleaner.crowding(diskFull() != null);
+        return requests.crowding(diskFull() != null);
     }
 
     boolean isFull() {
@@ -163,21 +171,21 @@ final class SpaceReclaimer {
     }
 
     boolean isFreeing() {
-        boolean isUrgent = cleaner.hasMore() && bound.isShort(segments.bytes());
+        boolean isUrgent = plan.hasMore() && bound.isShort(segments.bytes());
         return (moreToFree || isUrgent) && diskFull() == null;
     }
 
     void checkFreeSpace() throws IOException {
         preallocator.retryIfFull();
         if (++checks % CHECKS_BETWEEN_REQUESTS == 0) {
-            cleaner.repeatSnapshotRequests();
+            requests.repeat();
         }
     }
 
     private void releaseCorruptSegments() {
         long first = corruptSegments.firstKept();
         corruptSegments.release();
-        cleaner.resetPlan();
+        plan.reset();
         mayFree = true;
         if (first < Long.MAX_VALUE) {
             LOG.warn(
