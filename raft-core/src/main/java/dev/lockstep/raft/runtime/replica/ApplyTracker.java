@@ -12,7 +12,6 @@ import dev.lockstep.raft.runtime.proposal.AppendedProposals;
 import dev.lockstep.raft.runtime.proposal.Proposal;
 import dev.lockstep.raft.runtime.queue.ApplyQueue;
 import dev.lockstep.raft.runtime.turn.CoreDriver;
-import dev.lockstep.raft.runtime.turn.CoreLoop;
 import dev.lockstep.raft.runtime.turn.GroupContext;
 import dev.lockstep.raft.runtime.turn.GroupTurn;
 import java.util.List;
@@ -31,9 +30,9 @@ final class ApplyTracker implements Applier.Listener {
     private final GroupView view;
     private final ApplyQueue queue;
     private final Consumer<StateHash> afterHash;
-    private final ApplyHandoff handoff = new ApplyHandoff();
 
     private long submittedIndex;
+    private long startedIndex;
 
     /** Progress up to this index wakes the core loop. Read by the apply thread. */
     private volatile long awaitedIndex;
@@ -98,23 +97,17 @@ final class ApplyTracker implements Applier.Listener {
     }
 
     /**
-     * Starts the queued batches, unless they can wait for a later turn.
+     * Starts the queued batches.
      *
      * @param needsMemory whether other groups need the memory that the state machine releases
-     * @param hasSubscribers whether a subscriber may wait for any entry
      */
-    void start(boolean needsMemory, boolean hasSubscribers, long now) {
+    void start(boolean needsMemory, long now) {
         if (needsMemory || core.commitIndex() > submittedIndex) {
             awaitSubmitted();
         }
-        CoreLoop loop = turn.loop();
-        long awaited = hasSubscribers ? submittedIndex : awaitedIndex;
-        boolean expectsMore = core.commitIndex() < core.lastIndex() && !driver.isStopped();
-        long interval =
-                ApplyHandoff.intervalNanos(
-                        loop.due.isBusy(now), driver.options().electionTimeout());
-        if (handoff.tryStartBatches(submittedIndex, awaited, expectsMore, interval, now)) {
-            queue.start(loop.applyWakeups, now);
+        if (startedIndex != submittedIndex) {
+            startedIndex = submittedIndex;
+            queue.start(turn.loop().applyWakeups, now);
         }
     }
 

@@ -370,7 +370,7 @@ public final class Replica implements GroupTurn.Owner {
         assert driver.isStopped() || driver.announced().matches(core)
                 : "unannounced " + core.role();
         snapshotInTurn(now);
-        applyTracker.start(memory.awaitsStateMachine(), applier.lastEventIndex() > 0, now);
+        applyTracker.start(memory.awaitsStateMachine(), now);
         failIfHalted();
         if (!core.isDistrusted()) { // or the reads wait until the fault is reported, and then fail
             reads.run(applyTracker.submittedIndex());

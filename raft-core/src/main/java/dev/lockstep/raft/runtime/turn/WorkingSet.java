@@ -41,7 +41,7 @@ public final class WorkingSet {
                     ReplicaProposals ReplicaReads OfferPause ReplicaLogWrites ReplicaMemory
                     ReplicaQuiescence ReplicaMeter TurnSlot
                     ReplicaSnapshots LeaderDuties DeadlineTimer AppendThrottle GroupAccount SyncGate
-                    ApplyTracker ApplyHandoff Applier ApplyQueue EventCollector AppendedProposals
+                    ApplyTracker Applier ApplyQueue EventCollector AppendedProposals
                     LocalProposals GroupContext GroupView LogClockSync LogClock
                     RaftCore RaftState RoleManager MessageDispatcher StorageDispatcher Environment
                     BootstrapState TermState HardState Outbox Health StallTimer Readiness

@@ -43,7 +43,7 @@ class ApplyTrackerRaceIT {
 
         @Override
         protected void second() {
-            tracker.start(/* needsMemory= */ true, /* hasSubscribers= */ false, 0);
+            tracker.start(/* needsMemory= */ true, 0);
         }
 
         @Override
