@@ -52,7 +52,7 @@ final class RenewedCommand<R> implements GuardedFuture.Call {
         result = awaited == null ? opening.newIncompleteFuture() : GuardedFuture.of(this);
     }
 
-    void await(CompletableFuture<?> future) {
+    void dependOn(CompletableFuture<?> future) {
         GuardedFuture.Call call = GuardedFuture.callOf(future);
         if (call != null) {
             awaited = call;
@@ -62,7 +62,7 @@ final class RenewedCommand<R> implements GuardedFuture.Call {
     CompletableFuture<Payload> sendIn(RaftSession session) {
         try {
             CompletableFuture<Payload> sent = session.propose(payload);
-            await(sent);
+            dependOn(sent);
             Abandonable.link(sent, result);
             return sent;
         } catch (RuntimeException e) { // from an application's wrapper

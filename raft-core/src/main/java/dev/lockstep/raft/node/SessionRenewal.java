@@ -170,7 +170,7 @@ final class SessionRenewal {
         long lastServed = lastOrder;
         lastOpening = opening;
         isOpening = true;
-        waiting.forEach(command -> command.await(opening));
+        waiting.forEach(command -> command.dependOn(opening));
         later.add(
                 () -> {
                     var unused =
@@ -266,7 +266,7 @@ final class SessionRenewal {
             if (moves) {
                 command.refusal = refusal;
                 enqueue(command);
-                command.await(Objects.requireNonNull(lastOpening));
+                command.dependOn(Objects.requireNonNull(lastOpening));
                 startTimer(command);
             } else {
                 command.payload = Payload.EMPTY;

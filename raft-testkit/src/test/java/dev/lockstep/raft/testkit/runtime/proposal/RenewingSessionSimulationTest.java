@@ -178,9 +178,9 @@ class RenewingSessionSimulationTest {
             if (cause == null) {
                 assertThat(calls.get(i).join().asLong()).isEqualTo(i);
                 succeeded.add((long) i);
-            } else if (cause instanceof NotDone) {
+            } else if (cause instanceof NotDone notDone) {
                 assertThat(own).as("%s", cause).doesNotContain((long) i);
-                assertThat(((NotDone) cause).reason()).isNotEqualTo(NotDone.Reason.SESSION_EXPIRED);
+                assertThat(notDone.reason()).isNotEqualTo(NotDone.Reason.SESSION_EXPIRED);
             }
         }
         assertThat(own).containsSubsequence(succeeded);
