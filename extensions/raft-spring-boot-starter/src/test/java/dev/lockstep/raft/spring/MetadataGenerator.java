@@ -31,7 +31,7 @@ final class MetadataGenerator {
 
     static String generate(Path root) throws IOException {
         List<String> properties = new ArrayList<>();
-        for (String page : List.of("reference/configuration.md", "guides/spring-boot.md")) {
+        for (String page : List.of("reference/configuration.md", "reference/spring-boot.md")) {
             Matcher row = ROW.matcher(Files.readString(root.resolve("docs/" + page)));
             while (row.find()) {
                 String key = row.group(1);
