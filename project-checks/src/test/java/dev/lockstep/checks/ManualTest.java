@@ -69,14 +69,13 @@ class ManualTest {
                 .isEmpty();
     }
 
-    /** The changelog and the pages of earlier releases name other versions. */
+    /** Pages name other versions only in prose, which is not checked. */
     @Test
     void documentedVersionsAreThatOfTheBuild() {
         String version = find("(?m)^    <version>(.*)<", read(ROOT.resolve("pom.xml"))).get(0);
         List<String> mentions =
                 FILES.stream()
                         .filter(file -> file.toString().matches(".*(\\.md|Chart\\.yaml)"))
-                        .filter(file -> !file.startsWith(ROOT.resolve("docs/releases")))
                         .flatMap(file -> versionsIn(file).map(each -> file + ": " + each))
                         .toList();
 
