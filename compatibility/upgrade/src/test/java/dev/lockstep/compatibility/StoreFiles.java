@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the directory of a {@code raft-rocksdb} store as docs/guides/rocksdb.md and
+ * Reads the directory of a {@code raft-rocksdb} store as docs/reference/rocksdb.md and
  * docs/internals/disk-format.md specify it. It shares no code with the product.
  */
 record StoreFiles(Path root) {

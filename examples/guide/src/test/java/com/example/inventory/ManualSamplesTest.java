@@ -31,7 +31,10 @@ class ManualSamplesTest {
                         "README.md",
                         "docs/guides",
                         "docs/operations",
-                        "docs/reference/migration.md");
+                        "docs/reference/migration.md",
+                        "docs/reference/rocksdb.md",
+                        "docs/reference/snapshots.md",
+                        "docs/reference/state-machine.md");
         List<String> blocks = BLOCK.matcher(manual).results().map(block -> block.group(1)).toList();
 
         assertThat(blocks)
