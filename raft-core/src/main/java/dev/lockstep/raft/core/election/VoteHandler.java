@@ -86,6 +86,7 @@ public final class VoteHandler {
             }
             transitions.becomeFollower(request.term());
         }
+        // The vote rule (§3.4, §3.6.1). A promise to a leader with a lease yields to a transfer.
         boolean granted =
                 terms.hardState().mayVoteFor(from)
                         && (request.transfer() || !promises.isActive())

@@ -82,6 +82,7 @@ public final class AppendHandler {
     }
 
     public void onAppendEntries(ReplicaId from, AppendEntries append) {
+        // The consistency check (§3.5). Entries before the base are committed, so they match.
         if (append.previous().index() >= log.base().index() && !log.holds(append.previous())) {
             outbox.send(
                     from,

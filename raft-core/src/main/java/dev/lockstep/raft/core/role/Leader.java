@@ -338,9 +338,11 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         }
         long held = followers.reached(state.disk.durableIndex(), Progress::match);
         long committed = state.commits.committed();
+        // An entry of an earlier term can be overwritten although a quorum has it (Figure 3.7).
         if (held > committed && state.log.termAt(held) == state.terms.current()) {
             state.commits.commitTo(held);
             for (long index = committed + 1; index <= held; index++) {
+                // Only entries of this term were counted as uncommitted.
                 if (state.log.termAt(index) == state.terms.current()) {
                     uncommittedBytes -= state.log.bytes(index, index);
                 }

@@ -12,9 +12,9 @@ import java.util.List;
  *
  * <pre>
  * # why this block is here
- * vote node=2 from=1 term=4
+ * show node=2
  * ----
- * 2: send 1 after-persist VoteReply(term=4, granted=true)
+ * 2: FOLLOWER term=1 vote=1 leader=1 last=1:1 commit=0
  * </pre>
  *
  * <p>A blank line in the expected output is written as a single dot. Instances are immutable.
