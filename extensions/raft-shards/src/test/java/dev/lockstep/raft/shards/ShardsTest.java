@@ -94,6 +94,9 @@ class ShardsTest {
     }
 
     private static List<Configuration> configurations(SimulatedHosts hosts) {
+        hosts.await(
+                "no leader is being transferred",
+                () -> IntStream.range(0, hosts.count).allMatch(i -> hosts.leader(i) != null));
         return IntStream.range(0, hosts.count).mapToObj(i -> hosts.leader(i).members()).toList();
     }
 

@@ -21,6 +21,7 @@ class ForwardingTest {
                     "typed/1",
                     "typed/2",
                     "read/1",
+                    "renewingSession/0",
                     "subscribe/3",
                     "subscribe/4",
                     "subscribeFromNow/2");

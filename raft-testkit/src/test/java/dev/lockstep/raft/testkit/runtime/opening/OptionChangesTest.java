@@ -241,9 +241,10 @@ class OptionChangesTest {
         RaftGroup leader = group.onLeader();
         RaftHost follower = cluster.host(others(group.leader()).get(0));
         long count = 1;
-        while (count < 100 && follower.memory().usedBytes() <= 1 << 20) {
-            count = leader.propose(Payload.wrap(new byte[200_000])).join().asLong();
+        for (; count <= 8; count++) {
+            var unused = leader.propose(Payload.wrap(new byte[200_000]));
         }
+        cluster.waitUntil("the follower holds them", () -> follower.memory().usedBytes() > 1 << 20);
         CompletableFuture<Payload> inFlight = leader.propose(ONE);
         assertThat(follower.memory().usedBytes()).isGreaterThan(1 << 20);
         setOnAll("memory-bytes", "1MiB");
