@@ -17,7 +17,6 @@ public sealed interface Message
                 ForwardProposal,
                 ProposalReply,
                 RequestChange,
-                RequestTransfer,
                 CountCopies,
                 CheckState,
                 CheckCommands,

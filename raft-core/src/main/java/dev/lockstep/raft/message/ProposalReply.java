@@ -3,8 +3,8 @@ package dev.lockstep.raft.message;
 import dev.lockstep.raft.model.Payload;
 
 /**
- * Reports the result of a {@link ForwardProposal}, {@link RequestChange}, {@link RequestTransfer},
- * {@link CountCopies}, {@link CheckState} or {@link CheckCommands}.
+ * Reports the result of a {@link ForwardProposal}, {@link RequestChange}, {@link CountCopies},
+ * {@link CheckState} or {@link CheckCommands}.
  *
  * @param term the sender's term
  * @param id the request ID

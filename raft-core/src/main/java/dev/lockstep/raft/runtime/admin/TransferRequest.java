@@ -123,10 +123,7 @@ final class TransferRequest {
         asked = leader;
         askedNanos = loop.clock().nanoTime();
         undecided.add(leader.node());
-        obstacle =
-                leader.node()
-                        + " did not respond. It may lack a quorum, or run a version or transport"
-                        + " that does not carry the request";
+        obstacle = leader.node() + " did not respond, and may lack a quorum";
     }
 
     private void onReply(PeerRequest<?> request, ReplicaId from, @Nullable ProposalReply reply) {
@@ -136,7 +133,10 @@ final class TransferRequest {
                 switch (Objects.requireNonNull(reply).outcome()) {
                     case DONE -> null;
                     case UNKNOWN -> new OutcomeUnknown(ReplyFields.explanation(reply));
-                    default -> ReplyFields.cause(reply);
+                    default ->
+                            PeerRequestFormat.mistookTransfer(ReplyFields.explanation(reply))
+                                    ? notDone(NotDone.Reason.REFUSED, isTooOld(from.node()))
+                                    : ReplyFields.cause(reply);
                 });
     }
 
@@ -161,9 +161,7 @@ final class TransferRequest {
 
     private void fail(RaftException cause) {
         if (end()) {
-            // Neither starts a transfer. A leader's version may be known only after the request.
-            undecided.removeIf(
-                    node -> node.equals(target) || replica.releases().lacksTransfer(node));
+            undecided.removeIf(target::equals); // it starts no transfer to itself
             String doubt = "an earlier attempt may still transfer leadership; on the last attempt ";
             waiter.fail(
                     !undecided.isEmpty() && cause instanceof NotDone

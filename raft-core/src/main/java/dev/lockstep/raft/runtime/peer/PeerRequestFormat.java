@@ -10,9 +10,9 @@ import dev.lockstep.raft.message.ProposalReply.Outcome;
 import dev.lockstep.raft.message.RequestAttributes;
 import dev.lockstep.raft.message.RequestChange;
 import dev.lockstep.raft.message.RequestLogTime;
-import dev.lockstep.raft.message.RequestTransfer;
 import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
@@ -30,13 +30,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Converts requests and responses to and from messages. Several released requests share a type of
- * message, and differ only by a reserved value. A new request must get its own message or field.
+ * message, and differ only by a reserved value. {@link Message} is sealed and exported, so a new
+ * type would break a released switch over it.
  */
 public final class PeerRequestFormat {
     /** The only request for a name: the envelope identifies the group. */
     public static final PeerRequest.GroupName GROUP_NAME = new PeerRequest.GroupName(2);
 
     private static final long REMOVAL_INDEX = Long.MAX_VALUE;
+
+    /** The expected index that marks a transfer. No log reaches it, so older leaders refuse it. */
+    private static final long TRANSFER_INDEX = 0x7472_616e_7366_6572L;
+
     private static final Payload UNSPECIFIC = Payload.of(1L);
     private static final String NAME = "group";
     private static final String ROLE = "role";
@@ -74,6 +79,11 @@ public final class PeerRequestFormat {
         return new PeerRequest.Transfer(~unusedId, target);
     }
 
+    /** Returns whether a refusal shows that the leader took a transfer for a membership change. */
+    public static boolean mistookTransfer(String explanation) {
+        return explanation.contains(Long.toString(TRANSFER_INDEX));
+    }
+
     public static PeerRequest.Removal removal(long unusedId) {
         return new PeerRequest.Removal(~unusedId);
     }
@@ -103,7 +113,9 @@ public final class PeerRequestFormat {
         } else if (request instanceof PeerRequest.Change change) {
             return new RequestChange(id, change.change());
         } else if (request instanceof PeerRequest.Transfer transfer) {
-            return new RequestTransfer(id, transfer.target());
+            MembershipChange.Builder voter =
+                    MembershipChange.builder().addVoter(transfer.target().value());
+            return new RequestChange(id, voter.expecting(TRANSFER_INDEX).build());
         } else if (request instanceof PeerRequest.Decoding decoding) {
             return new CheckCommands(id, decoding.commands());
         } else if (request instanceof PeerRequest.NextTimer) {
@@ -131,10 +143,12 @@ public final class PeerRequestFormat {
             to.handle(from, new PeerRequest.Leadership(count.id()));
         } else if (message instanceof CountCopies count) {
             to.handle(from, new PeerRequest.CopyCount(count.id(), count.index()));
+        } else if (message instanceof RequestChange change
+                && change.change().expected() == TRANSFER_INDEX) {
+            NodeId target = change.change().steps().get(0).node();
+            to.handle(from, new PeerRequest.Transfer(change.id(), target));
         } else if (message instanceof RequestChange change) {
             to.handle(from, change(change));
-        } else if (message instanceof RequestTransfer transfer) {
-            to.handle(from, new PeerRequest.Transfer(transfer.id(), transfer.target()));
         } else if (message instanceof CheckCommands check && check.commands().isEmpty()) {
             to.handle(from, new PeerRequest.NextTimer(check.id()));
         } else if (message instanceof CheckCommands check) {

@@ -33,7 +33,6 @@ import dev.lockstep.raft.message.RequestLogTime;
 import dev.lockstep.raft.message.RequestPreVote;
 import dev.lockstep.raft.message.RequestReadIndex;
 import dev.lockstep.raft.message.RequestSleep;
-import dev.lockstep.raft.message.RequestTransfer;
 import dev.lockstep.raft.message.RequestVote;
 import dev.lockstep.raft.message.Resignation;
 import dev.lockstep.raft.message.SleepReply;
@@ -113,7 +112,6 @@ final class SampleMessages {
         return List.of(
                 new CheckState(ID, INDEX, true),
                 new CheckCommands(ID, List.of(Payload.of("a"), Payload.EMPTY)),
-                new RequestTransfer(-ID, Samples.N3),
                 new RequestLogTime(ID),
                 new LogTimeReply(ID, INDEX, true),
                 new LogTimeReply(ID, INDEX, false),

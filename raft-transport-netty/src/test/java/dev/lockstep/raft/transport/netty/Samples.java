@@ -33,7 +33,6 @@ import dev.lockstep.raft.message.RequestLogTime;
 import dev.lockstep.raft.message.RequestPreVote;
 import dev.lockstep.raft.message.RequestReadIndex;
 import dev.lockstep.raft.message.RequestSleep;
-import dev.lockstep.raft.message.RequestTransfer;
 import dev.lockstep.raft.message.RequestVote;
 import dev.lockstep.raft.message.Resignation;
 import dev.lockstep.raft.message.SleepReply;
@@ -178,7 +177,6 @@ public final class Samples {
                     new CheckState(
                             number(random), index, random.nextBoolean(), random.nextBoolean());
             case 38 -> new CheckCommands(number(random), List.of(Payload.of(index), Payload.EMPTY));
-            case 39 -> new RequestTransfer(number(random), NodeId.of("n" + random.nextInt(9)));
             default -> throw new IllegalArgumentException("no sample for kind " + kind);
         };
     }

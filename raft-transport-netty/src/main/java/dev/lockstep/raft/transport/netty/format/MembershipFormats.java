@@ -9,7 +9,6 @@ import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.FoundingState.Commands;
 import dev.lockstep.raft.message.FoundingState.Topic;
 import dev.lockstep.raft.message.RequestChange;
-import dev.lockstep.raft.message.RequestTransfer;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.InitialStore;
 import dev.lockstep.raft.model.Membership;
@@ -44,16 +43,6 @@ final class MembershipFormats {
                         Wire.FoundingState.getDefaultInstance(),
                         MembershipFormats::toWire,
                         in -> fromWire(Wire.FoundingState.parseFrom(in.rest()))));
-        formats.generated(
-                Wire.Envelope.REQUEST_TRANSFER_FIELD_NUMBER,
-                RequestTransfer.class,
-                Wire.RequestTransfer.getDefaultInstance(),
-                m ->
-                        Wire.RequestTransfer.newBuilder()
-                                .setId(m.id())
-                                .setTarget(m.target().value())
-                                .build(),
-                w -> new RequestTransfer(w.getId(), NodeId.of(w.getTarget())));
         // An action that is not UTF-8 is unknown; the generated parser would call it malformed.
         formats.add(
                 Wire.Envelope.REQUEST_CHANGE_FIELD_NUMBER,

@@ -36,7 +36,6 @@ import dev.lockstep.raft.message.RequestLogTime;
 import dev.lockstep.raft.message.RequestPreVote;
 import dev.lockstep.raft.message.RequestReadIndex;
 import dev.lockstep.raft.message.RequestSleep;
-import dev.lockstep.raft.message.RequestTransfer;
 import dev.lockstep.raft.message.RequestVote;
 import dev.lockstep.raft.message.Resignation;
 import dev.lockstep.raft.message.SleepReply;
@@ -351,7 +350,6 @@ class GoldenBytesTest {
         messages.put("CountCopies", new CountCopies(9, 300));
         messages.put("CheckState", new CheckState(9, 300, true));
         messages.put("CheckCommands", new CheckCommands(9, List.of(Payload.of("a"))));
-        messages.put("RequestTransfer", new RequestTransfer(-10, NodeId.of("n3")));
         messages.put("RequestAttributes", new RequestAttributes(9, 7));
         messages.put("AttributesReply", new AttributesReply(9, Map.of("a", "b")));
         messages.put("ReplicaClosed", new ReplicaClosed());
