@@ -18,6 +18,8 @@ import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.proposal.TimerValidation;
 import dev.lockstep.raft.runtime.request.CallTimer;
+import dev.lockstep.raft.runtime.turn.CoreLoop;
+import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
@@ -62,10 +64,12 @@ final class OpenGroup implements RaftGroup, CallTimer {
     }
 
     @Override
-    public void runAfter(long delayNanos, Runnable task) {
+    public Runnable runAfter(long delayNanos, Runnable task) {
         Executor callbacks = handle.context().callbacks();
-        Runnable due = () -> callbacks.execute(task);
-        handle.context().coreLoop().threadSafeTimer.accept(due, delayNanos);
+        CoreLoop loop = handle.context().coreLoop();
+        EventLoop.Cancellation timer =
+                loop.at(loop.clock().nanoTime() + delayNanos, () -> callbacks.execute(task));
+        return () -> loop.loop().execute(timer::cancel);
     }
 
     @Override

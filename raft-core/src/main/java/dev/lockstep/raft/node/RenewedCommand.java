@@ -29,7 +29,8 @@ final class RenewedCommand<R> implements GuardedFuture.Call {
     /** Why the last attempt did not run the command. */
     @Nullable NotDone refusal;
 
-    boolean hasTimer;
+    /** Null if the command has not needed a timer. */
+    @Nullable Runnable cancelTimer;
 
     /**
      * Creates a command.

@@ -269,7 +269,7 @@ final class SessionRenewal {
                 command.dependOn(Objects.requireNonNull(lastOpening));
                 startTimer(command);
             } else {
-                command.payload = Payload.EMPTY;
+                release(command, later);
             }
             advance(later);
         }
@@ -295,16 +295,22 @@ final class SessionRenewal {
 
     private void fail(RenewedCommand<?> command, NotDone cause, List<Runnable> later) {
         dequeue(command);
-        command.payload = Payload.EMPTY;
+        release(command, later);
         later.add(() -> command.result.completeExceptionally(cause));
+    }
+
+    private static void release(RenewedCommand<?> command, List<Runnable> later) {
+        command.payload = Payload.EMPTY;
+        if (command.cancelTimer != null) {
+            later.add(command.cancelTimer);
+        }
     }
 
     /** Called when a command starts to wait for a call that may outlast its own deadline. */
     private void startTimer(RenewedCommand<?> command) {
-        if (!command.hasTimer) {
-            command.hasTimer = true;
+        if (command.cancelTimer == null) {
             long leftNanos = Math.max(0, command.deadlineNanos - timer.nanoTime());
-            timer.runAfter(leftNanos, () -> timeOut(command));
+            command.cancelTimer = timer.runAfter(leftNanos, () -> timeOut(command));
         }
     }
 
@@ -317,7 +323,8 @@ final class SessionRenewal {
         boolean isOverdue;
         synchronized (this) {
             earlier = waiting.contains(command) ? List.copyOf(inFlight) : List.of();
-            isOverdue = command.hasTimer && timer.nanoTime() - command.deadlineNanos >= 0;
+            isOverdue =
+                    command.cancelTimer != null && timer.nanoTime() - command.deadlineNanos >= 0;
         }
         earlier.forEach(RenewedCommand::helpAwaitedCall);
         command.helpAwaitedCall();

@@ -86,7 +86,7 @@ class RenewingSessionTest {
         void pass(int seconds) {
             nanos += Duration.ofSeconds(seconds).toNanos();
             for (Runnable task : List.copyOf(timers.keySet())) {
-                if (timers.get(task) <= nanos) {
+                if (timers.getOrDefault(task, Long.MAX_VALUE) <= nanos) {
                     timers.remove(task);
                     task.run();
                 }
@@ -99,8 +99,9 @@ class RenewingSessionTest {
         }
 
         @Override
-        public void runAfter(long delayNanos, Runnable task) {
+        public Runnable runAfter(long delayNanos, Runnable task) {
             timers.put(task, nanos + delayNanos);
+            return () -> timers.remove(task);
         }
 
         @Override

@@ -15,14 +15,27 @@ public interface CallTimer {
                 }
 
                 @Override
-                public void runAfter(long delayNanos, Runnable task) {
-                    CompletableFuture.delayedExecutor(delayNanos, TimeUnit.NANOSECONDS)
-                            .execute(task);
+                public Runnable runAfter(long delayNanos, Runnable task) {
+                    // Unlike a delayed executor, this drops its timer when the future completes.
+                    CompletableFuture<Boolean> due = new CompletableFuture<>();
+                    var unused =
+                            due.completeOnTimeout(true, delayNanos, TimeUnit.NANOSECONDS)
+                                    .thenAccept(
+                                            isDue -> {
+                                                if (isDue) {
+                                                    due.defaultExecutor().execute(task);
+                                                }
+                                            });
+                    return () -> due.complete(false);
                 }
             };
 
     long nanoTime();
 
-    /** Runs a task after a delay, on a thread that may complete the application's futures. */
-    void runAfter(long delayNanos, Runnable task);
+    /**
+     * Runs a task after a delay, on a thread that may complete the application's futures.
+     *
+     * @return cancels the task, from any thread
+     */
+    Runnable runAfter(long delayNanos, Runnable task);
 }
