@@ -115,6 +115,7 @@ final class Autopilot implements Duty {
         sampledStalled = peers.stream().filter(this::isStalled).toList();
         startInterval(now);
         policy.observe(configuration.membership(), samples, paused, publisher::reachabilityChanged);
+        peers.forEach(peer -> context.coreLoop().hostLog().warnIfOverdue(peer.replica().node()));
         MembershipChange change = core.isTransferring() ? null : policy.nextChange(configuration);
         if (change != null) {
             request(change, now + CHANGE_INTERVALS * intervalNanos);

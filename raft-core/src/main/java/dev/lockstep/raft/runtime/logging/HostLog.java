@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.logging;
 import dev.lockstep.raft.model.NodeId;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -24,6 +25,8 @@ public final class HostLog {
 
     /** When each host, this one too, announced a shutdown, unless it has started again. */
     private final Map<NodeId, Long> stopping = new ConcurrentHashMap<>();
+
+    private final Set<NodeId> reportedOverdue = ConcurrentHashMap.newKeySet();
 
     public HostLog(NodeId node, LongSupplier nanoTime) {
         this.node = node;
@@ -50,6 +53,7 @@ public final class HostLog {
     public void stopping(NodeId host, boolean isStopping) {
         if (!isStopping) {
             stopping.remove(host);
+            reportedOverdue.remove(host);
         } else if (stopping.putIfAbsent(host, nanoTime.getAsLong()) == null && !host.equals(node)) {
             LOG.info("{}: {} is shutting down", node, host);
         }
@@ -63,5 +67,16 @@ public final class HostLog {
     public boolean isOverdue(NodeId host) {
         Long sinceNanos = stopping.get(host);
         return sinceNanos != null && nanoTime.getAsLong() - sinceNanos >= RESTART_NANOS;
+    }
+
+    /** Warns, once for all groups, when a shutdown no longer explains a member's silence. */
+    public void warnIfOverdue(NodeId member) {
+        if (isOverdue(member) && reportedOverdue.add(member)) {
+            LOG.warn(
+                    "{}: member {} is unreachable: it has shut down and not returned. Start it, or"
+                            + " remove it from its groups",
+                    node,
+                    member);
+        }
     }
 }

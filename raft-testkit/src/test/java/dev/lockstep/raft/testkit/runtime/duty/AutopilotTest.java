@@ -11,11 +11,13 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.node.AutopilotOptions;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.runtime.LoggedLines;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.testkit.disk.SimulatedDisk;
 import dev.lockstep.raft.testkit.machines.Sum;
 import dev.lockstep.raft.testkit.net.MessageCodec;
+import dev.lockstep.raft.testkit.net.NetworkFaults;
 import dev.lockstep.raft.testkit.net.SimulatedNetwork;
 import dev.lockstep.raft.testkit.sim.MachineClock;
 import dev.lockstep.raft.testkit.sim.SchedulingDelays;
@@ -29,10 +31,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Three voters and the standby n4, in simulated time. Node n1 leads whenever it can. */
+@Isolated
 class AutopilotTest {
     private static final long SECOND = 1_000_000_000;
 
@@ -150,6 +154,43 @@ class AutopilotTest {
 
     private static String names(List<ReplicaId> replicas) {
         return String.join(" ", replicas.stream().map(each -> each.node().value()).toList());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Tag("slow")
+    void stoppedMemberIsReportedOnceIfItDoesNotReturn(boolean quiescent) throws IOException {
+        // A reset that overtakes the announcement of a shutdown would make it look like a crash.
+        network.setFaults(new NetworkFaults(50_000, 500_000, 0, 0, 0, 1, true, 0));
+        autopilot = AutopilotOptions.defaults();
+        groups = 2;
+        start(quiescent);
+        try (LoggedLines log = new LoggedLines("dev.lockstep.raft")) {
+            restartAfter("n3", 290);
+            restartAfter("n3", 290);
+            assertThat(log.warnings()).isEmpty();
+
+            restartAfter("n3", 320);
+            restartAfter("n3", 320);
+            assertThat(log.warnings())
+                    .hasSize(2)
+                    .allMatch(line -> line.startsWith("n1: member n3 is unreachable"));
+
+            hosts.get("n3").close();
+            for (var group : hosts.get("n1").groups()) {
+                var unused = group.changeMembers(MembershipChange.builder().remove("n3").build());
+            }
+            pass(320);
+            assertMembers("n1 n2 n4", "");
+            assertThat(log.warnings()).hasSize(2);
+        }
+    }
+
+    private void restartAfter(String node, int seconds) throws IOException {
+        hosts.get(node).close();
+        pass(seconds);
+        boot(node);
+        pass(10);
     }
 
     @Test
