@@ -115,13 +115,14 @@ public final class MembershipNotifier {
                         + ", but this directory belongs to "
                         + env.self()
                         + ". It lacks that member's votes and entries, so this replica has no "
-                        + "vote and counts towards no quorum. While 'lockstep reset' runs, this is "
-                        + "expected and ends by itself. If the member's directory still "
-                        + "exists, restart with it. Otherwise replace the node through a "
-                        + "membership change, which needs a majority of the other members; it "
-                        + "becomes a voter again once it has caught up. If a majority is lost, use "
-                        + "'lockstep storage recover-group' on a surviving directory. If bootstrap never "
-                        + "completed, empty the directories of all initial voters and start "
-                        + "again.");
+                        + "vote and counts towards no quorum. If the member's directory still "
+                        + "exists, restart with it. Otherwise replace the node, with 'lockstep "
+                        + "members replace "
+                        + env.self().node()
+                        + "' or a membership change in code. That needs a majority of the other "
+                        + "members; if a majority is lost, use 'lockstep storage recover-group' on "
+                        + "a surviving directory. While 'lockstep reset' runs, this is expected and "
+                        + "ends by itself. Only if the cluster has never served, empty the "
+                        + "directories of all initial voters and start again.");
     }
 }

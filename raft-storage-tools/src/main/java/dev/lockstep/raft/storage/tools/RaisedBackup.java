@@ -74,8 +74,8 @@ record RaisedBackup(BackupReader backup, long floor, long termFloor) {
     void printPositions(Terminal terminal) {
         terminal.print(
                 "  The restored log will end after index %d, and the next term will "
-                        + "be above %d. If the old cluster reached these values, raise "
-                        + "--index-floor or --term-floor.",
+                        + "be above %d. New fencing tokens exceed the old ones unless the old cluster "
+                        + "reached these values. If it did, raise --index-floor or --term-floor.",
                 Math.addExact(header().last().index(), floor), term());
     }
 }

@@ -110,9 +110,11 @@ final class RestoreCommand {
         make(cluster, self, own);
         terminal.print(
                 "Created %s. The restore is recorded in its file '%s'. Run the same command with the"
-                        + " same backups on each of %s, then start them all. A group serves once all"
-                        + " its voters have opened it.",
-                into, AuditRecord.FILE, nodes);
+                        + " same backups on each of %s, with its own --node and --into. Then start"
+                        + " them all with cluster=%s. A group serves once all its voters have opened"
+                        + " it. Keep the backups until all voters are ready, because only one of them"
+                        + " holds a group's data at first.",
+                into, AuditRecord.FILE, nodes, cluster);
     }
 
     private void restoreAll(
@@ -131,10 +133,11 @@ final class RestoreCommand {
         if (!voters.isAlone()) {
             terminal.print(
                     "Created %s. The restore is recorded in its file '%s'. Run the same command"
-                            + " with the same backups on each of %s, then start them all. They"
+                            + " with the same backups on each of %s, with its own --node and"
+                            + " --into. Then start them all with cluster=%s. They"
                             + " serve once they have compared their backups and %s has sent the"
                             + " data to a majority.",
-                    into, AuditRecord.FILE, voters.all(), voters.all().get(0));
+                    into, AuditRecord.FILE, voters.all(), cluster, voters.all().get(0));
             return;
         }
         terminal.print(

@@ -266,7 +266,8 @@ public final class LogOpener {
                                     + " directory and set the node's and the cluster's name back,"
                                     + " also in the peers. They must never change, so do not take"
                                     + " them from a container's host name. Only a different host"
-                                    + " needs its own directory."));
+                                    + " needs its own directory. After a restore, configure the"
+                                    + " cluster's new name instead."));
         }
     }
 

@@ -92,8 +92,10 @@ public final class AccessPolicy {
             return Response.refusal(
                     403,
                     "READ_ONLY",
-                    "changes, backups and map keys need credentials, and this node has none; restart"
-                            + " it with admin.token, admin.token-file or admin.tls.*");
+                    "changes, backups and map keys need credentials, and the node that received"
+                            + " this request has none. Set admin.token, admin.token-file or"
+                            + " admin.tls.* on every node, and restart each once 'lockstep status'"
+                            + " shows that it is safe to stop");
         }
         if (!identified) {
             return Response.refusal(
