@@ -42,7 +42,7 @@ public final class VoterSwap {
     /** The current configuration, and the earlier ones that this change may have waited in. */
     private final List<Configurations.At> attempts;
 
-    /** The voters before those attempts, or none if a restart seems to have lost the first. */
+    /** The voters before those attempts, except those that an even earlier one may have added. */
     private final List<ReplicaId> formerVoters;
 
     private final Membership current;
@@ -63,14 +63,32 @@ public final class VoterSwap {
         attempts = known.history().takeWhile(at -> hasOnlyWaitedSince(at.membership())).toList();
         Configurations.At first = attempts.get(attempts.size() - 1);
         boolean isKnown = first.index() == 0 || known.history().count() > attempts.size();
-        formerVoters = isKnown || !leavesOddCount() ? first.membership().voters() : List.of();
+        formerVoters = new ArrayList<>(first.membership().voters());
+        formerVoters.removeIf(voter -> (!isKnown && leavesOddCount()) || isSurplus(voter, known));
     }
 
     /** A repeated swap keeps a group's size. One that adds a voter by mistake lowers it by one. */
     private boolean leavesOddCount() {
+        return votersLeft() > 1 && votersLeft() % 2 == 1;
+    }
+
+    /**
+     * Returns whether a voter has joined, and no other seems to have left in its place. That finds
+     * this change's newcomers if another change has come between its attempts. The log does not say
+     * which change added a voter, so at least three must remain.
+     */
+    private boolean isSurplus(ReplicaId voter, Configurations known) {
+        return votersLeft() >= 3
+                && known.history()
+                        .map(Configurations.At::membership)
+                        .filter(then -> then.joining().contains(voter))
+                        .anyMatch(then -> leavesOddCount() || then.voters().size() <= votersLeft());
+    }
+
+    private long votersLeft() {
         Stream<NodeId> voters = current.voters().stream().map(ReplicaId::node);
         Stream<NodeId> all = Stream.concat(voters, newNodes.stream()).distinct();
-        return all.filter(node -> !leavingNodes(change).contains(node)).count() % 2 == 1;
+        return all.filter(node -> !leavingNodes(change).contains(node)).count();
     }
 
     /** Returns whether a change has steps that may wait for joiners, whatever the members are. */

@@ -376,6 +376,50 @@ class VoterSwapSimulationTest {
                 .containsExactly("n1", "n4", "n5");
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {3, 4, 5})
+    void overlappingSwapsBothSucceed(int voters) {
+        start(voters, 1);
+        String one = cluster.add();
+        String other = cluster.add();
+        request("n1", MembershipChange.builder().addLearner(one).addLearner(other).build()).join();
+        pass(3_000);
+
+        var first = request("n3", MembershipChange.builder().addVoter(one).remove("n1").build());
+        pass(20);
+        var second = request("n3", MembershipChange.builder().addVoter(other).remove("n2").build());
+        first.join();
+        second.join();
+
+        assertThat(names(members().voters())).hasSize(voters).contains(one, other);
+        assertThat(fewestVoters).isEqualTo(voters);
+    }
+
+    @Test
+    void swapIsRepeatedAfterAnotherChange() {
+        MembershipChange change = swapThatHasTimedOut();
+        request("n1", MembershipChange.builder().addLearner(cluster.add()).build()).join();
+
+        assertThat(names(request("n1", change).join().membership().voters()))
+                .containsExactly("n1", "n4", "n5");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, false", "2, true", "3, false", "5, false"})
+    void swapForTheNewcomerOfAFinishedSwapIsRefused(int voters, boolean restartsFromSnapshots) {
+        start(voters, 1);
+        String added = cluster.add();
+        request("n1", MembershipChange.builder().addVoter(added).demote("n2").build()).join();
+        if (restartsFromSnapshots) {
+            restartFromSnapshots();
+        }
+
+        var call = request("n1", MembershipChange.builder().addVoter(added).remove("n1").build());
+
+        assertThatThrownBy(call::join).hasMessageContaining("already a member");
+        assertThat(members().voters()).hasSize(voters);
+    }
+
     private void restartFromSnapshots() {
         group.onLeader().propose(Payload.EMPTY).join();
         pass(1_000);
