@@ -36,6 +36,7 @@ public final class VoterSwap {
                     + " their votes, and then remove the others";
 
     private final MembershipChange change;
+    private final Configurations known;
     private final ProgressTracker followers;
     private final Learners learners;
 
@@ -56,6 +57,7 @@ public final class VoterSwap {
             ProgressTracker followers,
             Learners learners) {
         this.change = change;
+        this.known = known;
         this.followers = followers;
         this.learners = learners;
         current = known.membership();
@@ -64,7 +66,7 @@ public final class VoterSwap {
         Configurations.At first = attempts.get(attempts.size() - 1);
         boolean isKnown = first.index() == 0 || known.history().count() > attempts.size();
         formerVoters = new ArrayList<>(first.membership().voters());
-        formerVoters.removeIf(voter -> (!isKnown && leavesOddCount()) || isSurplus(voter, known));
+        formerVoters.removeIf(voter -> (!isKnown && leavesOddCount()) || isSurplus(voter));
     }
 
     /** A repeated swap keeps a group's size. One that adds a voter by mistake lowers it by one. */
@@ -77,7 +79,7 @@ public final class VoterSwap {
      * this change's newcomers if another change has come between its attempts. The log does not say
      * which change added a voter, so at least three must remain.
      */
-    private boolean isSurplus(ReplicaId voter, Configurations known) {
+    private boolean isSurplus(ReplicaId voter) {
         return votersLeft() >= 3
                 && known.history()
                         .map(Configurations.At::membership)
@@ -154,10 +156,18 @@ public final class VoterSwap {
     }
 
     private Stream<Step> remainderOf(Step step) {
-        if (!newNodes.contains(step.node())) {
-            return Stream.of(step);
-        }
         ReplicaId member = current.on(step.node());
+        if (!newNodes.contains(step.node())) {
+            // A requester may finish a swap with promotions, which the leader has made already.
+            boolean isPromoted =
+                    step.action() == Action.PROMOTE
+                            && !leavingNodes(change).isEmpty()
+                            && member != null
+                            && current.isVoter(member)
+                            && isSurplus(member)
+                            && !isHalted(member);
+            return isPromoted ? Stream.empty() : Stream.of(step);
+        }
         boolean isAdded =
                 member != null
                         && !formerVoters.contains(member)

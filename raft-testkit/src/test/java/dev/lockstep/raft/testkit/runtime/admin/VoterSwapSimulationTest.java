@@ -396,6 +396,18 @@ class VoterSwapSimulationTest {
     }
 
     @Test
+    void swapIsFinishedByPromotingItsNewcomers() {
+        swapThatHasTimedOut();
+        var rest = MembershipChange.builder().promote("n4").promote("n5").remove("n2").remove("n3");
+
+        assertThat(names(request("n1", rest.build()).join().membership().voters()))
+                .containsExactly("n1", "n4", "n5");
+
+        var again = request("n1", MembershipChange.builder().promote("n4").remove("n5").build());
+        assertThatThrownBy(again::join).hasMessageContaining("not a learner");
+    }
+
+    @Test
     void swapIsRepeatedAfterAnotherChange() {
         MembershipChange change = swapThatHasTimedOut();
         request("n1", MembershipChange.builder().addLearner(cluster.add()).build()).join();
