@@ -84,7 +84,7 @@ public abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q,
         super(codecs);
         this.codecs = codecs;
         RocksLibrary.load(); // can take a second, which would stall a shared apply thread
-        checkpoints = directory.resolve("checkpoints");
+        checkpoints = directory.resolve(StoreDirectory.CHECKPOINTS);
         store = new Store(directory, settings);
         hashesRows = settings.hashesRows();
     }

@@ -26,6 +26,8 @@ import org.rocksdb.SstFileReader;
  * leftover, and is renamed to {@code discarded-*} for its deletion. New directories are private.
  */
 final class StoreDirectory {
+    static final String CHECKPOINTS = "checkpoints";
+
     private static final String PREFIX = "db-";
     private static final String DISCARDED = "discarded-";
     private static final Pattern DATABASE = Pattern.compile(PREFIX + "[0-9]{1,18}");

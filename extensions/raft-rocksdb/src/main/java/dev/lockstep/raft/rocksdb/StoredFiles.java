@@ -136,9 +136,15 @@ record StoredFiles(List<List<File>> levels) {
         return toCompact(range).stream().mapToLong(File::diskBytes).sum();
     }
 
-    /** Returns whether a file to compact has another name, so that its space would not return. */
+    /**
+     * Returns whether a checkpoint links a file to compact, so that its space would not return yet.
+     * Other links, such as those of an imported database, may stay for good.
+     */
     boolean isLinked(KeyRange range, Path database) {
-        return toCompact(range).stream().anyMatch(file -> links(database, file) > 1);
+        String[] checkpoints = database.resolveSibling(StoreDirectory.CHECKPOINTS).toFile().list();
+        return checkpoints != null
+                && checkpoints.length > 0
+                && toCompact(range).stream().anyMatch(file -> links(database, file) > 1);
     }
 
     private static int links(Path database, File file) {

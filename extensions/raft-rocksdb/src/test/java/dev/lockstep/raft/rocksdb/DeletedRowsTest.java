@@ -126,6 +126,21 @@ class DeletedRowsTest {
         }
     }
 
+    /** The source of an import keeps such links. */
+    @Test
+    void linksOutsideTheStoreDelayNoRewrite(@TempDir Path elsewhere) throws IOException {
+        try (var machine = withDocuments()) {
+            Files.createDirectories(machine.checkpointDirectory());
+            for (Path file : TableFiles.tableFiles(root.resolve("db-0"))) {
+                Files.createLink(elsewhere.resolve(file.getFileName()), file);
+            }
+            purge(machine);
+            machine.sync();
+
+            awaitSpace(machine);
+        }
+    }
+
     @Test
     void fewLargeRowsAmongSmallOnesFreeTheirSpaceAfterARestart() throws IOException {
         try (var machine = ScriptedMachine.opened(root)) {
@@ -302,11 +317,11 @@ class DeletedRowsTest {
     @Test
     @Tag("slow")
     @DisabledOnOs(OS.WINDOWS)
-    void rewriteWaitsUntilACheckpointIsDeleted(@TempDir Path elsewhere) throws IOException {
+    void rewriteWaitsUntilACheckpointIsDeleted() throws IOException {
         try (var machine = withDocuments()) {
             awaitChecks();
             purge(machine);
-            Path checkpoint = elsewhere.resolve("checkpoint");
+            Path checkpoint = Files.createDirectories(machine.checkpointDirectory()).resolve("one");
             machine.checkpoint(checkpoint);
             machine.sync();
             awaitChecks();
