@@ -31,6 +31,9 @@ final class DeletionCompactor {
     /** A write buffer and a segment of the Raft log, which may share the volume. */
     private static final long RESERVE_BYTES = 128 << 20;
 
+    /** A rewrite of a hundredth of the free space fills no volume, even if every store does it. */
+    private static final int SMALL_REWRITE_DIVISOR = 100;
+
     /** One thread for all stores, like RocksDB's own for compactions. It ends when it is idle. */
     private static final Executor THREAD =
             new ThreadPoolExecutor(
@@ -117,13 +120,14 @@ final class DeletionCompactor {
             if (buffered > 0 && !files.isLinked(KeyRange.ALL, database.path())) {
                 database.flush(true);
             }
-            if (!compact(KeyRange.ALL, left.bytes())) {
-                return;
+            if (compact(KeyRange.ALL, left.bytes())) {
+                add(DeletedBytes.NONE.minus(left));
+                finding = null;
             }
-            add(DeletedBytes.NONE.minus(left));
             files = database.files();
+        } else {
+            finding = null;
         }
-        finding = null;
         for (KeyRange part : files.partsToCompact(KeyRange.ALL)) {
             long waste = files.strandedBytes(part);
             if (waste > 0 && WASTE_DIVISOR * waste >= files.bytesToCompact(part)) {
@@ -182,8 +186,13 @@ final class DeletionCompactor {
             finding = HostFinding.warning("disk", message.formatted(needed), remedy);
             return false;
         }
+        // With frequent backups there is always a checkpoint. Scans and stranded files cannot wait.
+        boolean waitsForCheckpoints =
+                deletedBytes > 0
+                        || files.diskBytesToCompact(range)
+                                > database.usableBytes() / SMALL_REWRITE_DIVISOR;
         // A file of level 0 spans many tables. Once it is split, the deletions have narrow ranges.
-        if (files.isLinked(range, database.path())
+        if ((waitsForCheckpoints && files.isLinked(range, database.path()))
                 || !database.compact(files.keyInLevelZero(range))
                 || !database.compact(database.files().partsToCompact(range))) {
             queueDiskCheck(LATER);

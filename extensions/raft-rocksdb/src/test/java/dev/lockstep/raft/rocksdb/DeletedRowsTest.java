@@ -337,6 +337,24 @@ class DeletedRowsTest {
     }
 
     @Test
+    void drainedQueueLeavesFewFilesBesideOverlappingCheckpoints() throws IOException {
+        try (var machine = ScriptedMachine.opened(root)) {
+            Path checkpoints = Files.createDirectories(machine.checkpointDirectory());
+            for (int round = 0; round < 20; round++) {
+                fillAndDrain(machine, round * 10L, 10);
+                machine.checkpoint(checkpoints.resolve("backup-" + round));
+            }
+
+            awaitBackgroundWork()
+                    .untilAsserted(
+                            () -> {
+                                machine.sync();
+                                assertThat(tableFiles()).isLessThanOrEqualTo(8);
+                            });
+        }
+    }
+
+    @Test
     void checkpointCancelsARewriteAndLeavesTheStoreWritable(@TempDir Path elsewhere)
             throws IOException {
         try (var machine = withDocuments()) {
