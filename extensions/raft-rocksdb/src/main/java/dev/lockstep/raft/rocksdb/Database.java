@@ -24,10 +24,8 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.Env;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.MutableDBOptions;
-import org.rocksdb.Priority;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
@@ -319,8 +317,7 @@ final class Database {
 
     /** Compacts ranges in steps, between RocksDB's own. Returns false if it was cancelled. */
     boolean compact(List<KeyRange> ranges) throws IOException {
-        // All stores share one thread by default. Their compactions and a close must not wait.
-        Env.getDefault().incBackgroundThreadsIfNeeded(2, Priority.LOW);
+        CompactionThreads.ensureSecond();
         return call(
                 compacting,
                 () -> {
@@ -586,7 +583,7 @@ final class Database {
                 closed = true;
                 snapshots.forEach(db::releaseSnapshot);
                 db.cancelAllBackgroundWork(false);
-                compacting.lock(); // waits until the cancelled compaction has ended
+                CompactionThreads.lockAfterCancel(compacting);
                 try {
                     db.close();
                 } finally {

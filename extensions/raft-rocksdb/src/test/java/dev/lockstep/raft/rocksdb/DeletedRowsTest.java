@@ -29,6 +29,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.Env;
+import org.rocksdb.Priority;
 import org.rocksdb.RocksDB;
 
 /** Deleted rows leave the store when that pays, and only then. */
@@ -446,6 +448,48 @@ class DeletedRowsTest {
             awaitChecks();
             assertThat(before).filteredOn(Files::exists).hasSizeGreaterThan(before.size() / 3);
         }
+    }
+
+    @Test
+    @Tag("slow")
+    void closeDoesNotWaitForTheCompactionsOfOtherStores(@TempDir Path others) throws IOException {
+        var machine = withDocuments();
+        Env env = Env.getDefault().setBackgroundThreads(2, Priority.LOW);
+        try (var first = slowlyCompacting(others.resolve("first"));
+                var second = slowlyCompacting(others.resolve("second"))) {
+            awaitBackgroundWork().until(() -> env.getThreadPoolQueueLen(Priority.LOW) == 0);
+            purge(machine);
+            machine.sync();
+            awaitBackgroundWork().until(() -> env.getThreadPoolQueueLen(Priority.LOW) > 0);
+
+            Thread.currentThread().interrupt();
+            machine.close();
+
+            assertThat(Thread.interrupted()).isTrue();
+            assertThat(env.getBackgroundThreads(Priority.LOW)).isEqualTo(2);
+            for (var other : List.of(first, second)) {
+                assertThat(other.store.batch().database().files().levels().get(0)).hasSize(2);
+            }
+        } finally {
+            machine.close();
+        }
+    }
+
+    /** Returns a store whose compaction of level 0 takes half a minute. */
+    private static ScriptedMachine slowlyCompacting(Path directory) throws IOException {
+        try (var machine = ScriptedMachine.opened(directory)) {
+            for (int rows : new int[] {3_000, 10}) {
+                change(machine, rows, (tx, id) -> tx.put(DOCUMENTS, id, randomBytes(id, 10_000)));
+                machine.sync();
+            }
+        }
+        RocksSettings slow =
+                RocksSettings.defaults()
+                        .withOption("level0_file_num_compaction_trigger", "2")
+                        .withOption("rate_limiter_bytes_per_sec", "1M");
+        var machine = new ScriptedMachine(directory, slow);
+        machine.open();
+        return machine;
     }
 
     @Test
