@@ -58,9 +58,12 @@
         <!-- Every archive entry carries this time, so that two builds of one commit give the same bytes. -->
         <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-        <!-- Only Gradle sees these two, in Spring Boot 3.5's lines. The profile "maven" has the build's versions. -->
+        <!--
+          Only Gradle sees these two, which must be Spring Boot 3.5's. A later Netty would raise only some of an
+          application's artifacts, and break its native transport. The profile "maven" has the build's versions.
+        -->
         <micrometer.version>1.15.12</micrometer.version>
-        <netty.version>4.1.142.Final</netty.version>
+        <netty.version>4.1.135.Final</netty.version>
 
         <!-- Libraries -->
         <jspecify.version>1.0.1</jspecify.version>

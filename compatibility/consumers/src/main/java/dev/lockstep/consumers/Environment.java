@@ -28,7 +28,9 @@ final class Environment {
             case "gradle-bom" -> oneLine("netty-", "4.1");
             case "gradle-boot-3" -> {
                 verify("spring-boot-3");
-                oneLine("netty-", "4.1");
+                // Native epoll fails to link beside another patch release of Netty's core.
+                Package epoll = Class.forName("io.netty.channel.epoll.EpollMode").getPackage();
+                oneLine("netty-", epoll.getImplementationVersion().replace(".Final", ""));
                 oneLine("micrometer-", "1.15");
             }
             case "gradle-boot-4" -> {
