@@ -81,6 +81,7 @@ final class Connection extends FrameHandler {
     private @Nullable InetAddress ip;
 
     private boolean usesLastKnownIp;
+    private long ageMillis;
     private boolean wasActive;
 
     /** Sends the rest of the Hello whose header has been sent; null if there is none. */
@@ -190,6 +191,10 @@ final class Connection extends FrameHandler {
                         alternatives.accept(others);
                         connect(all.get(0));
                         usesLastKnownIp &= !all.contains(ip);
+                        if (usesLastKnownIp) {
+                            known.lastIp = all.get(0); // the next lookup may be as slow
+                            close("the host name has another IP address now");
+                        }
                     });
         } catch (IOException e) {
             loop.execute(
@@ -435,6 +440,7 @@ final class Connection extends FrameHandler {
     }
 
     void tick(long elapsedMillis) {
+        ageMillis += elapsedMillis;
         silentMillis += elapsedMillis;
         sincePingMillis += elapsedMillis;
         sinceHalvingMillis += elapsedMillis;
@@ -448,6 +454,9 @@ final class Connection extends FrameHandler {
         }
         if (silentMillis >= SILENCE_MILLIS) {
             closeAsSilent();
+        } else if (usesLastKnownIp && ageMillis >= SILENCE_MILLIS) {
+            // Probes would keep it open, and only a new connection looks the name up again.
+            close("the host name cannot be resolved");
         } else if (unusedMillis >= UNUSED_MILLIS) {
             close("it is unused");
         } else if (ready && sincePingMillis >= PING_MILLIS) {
