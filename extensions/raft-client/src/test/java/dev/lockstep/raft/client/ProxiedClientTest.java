@@ -117,6 +117,16 @@ class ProxiedClientTest {
     }
 
     @Test
+    void holdsOneConnectionBetweenRedials() throws IOException {
+        serveThroughProxy();
+        cluster.remote(seeded(address())).propose(X).join();
+
+        cluster.partitioned.add("n1");
+
+        until(() -> accepted.size() > 2 && accepted.stream().skip(1).allMatch(Socket::isClosed));
+    }
+
+    @Test
     void changesOfLeaderOpenNoConnection() throws IOException {
         serveThroughProxy();
         GroupClient group = cluster.remote(seeded(address()));

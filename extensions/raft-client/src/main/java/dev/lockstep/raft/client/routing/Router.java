@@ -48,6 +48,7 @@ final class Router {
     private final GroupHistory history;
     private final Map<Connection, Response.View> views = new HashMap<>();
     private final Set<Address> probing = new HashSet<>();
+    private final Set<Address> redialled = new HashSet<>();
     private final Map<Address, RaftException> problems = new LinkedHashMap<>();
     private final Set<Address> members = new LinkedHashSet<>();
     private @Nullable Connection target;
@@ -188,6 +189,7 @@ final class Router {
             Set<Address> candidates = candidates();
             problems.keySet().retainAll(candidates);
             candidates.forEach(this::probe);
+            redial(candidates);
         }
     }
 
@@ -212,17 +214,31 @@ final class Router {
             all.add(current.address());
         }
         List.copyOf(all).forEach(name -> all.addAll(client.alternatives(name)));
+        return all;
+    }
+
+    /**
+     * Probes each further connection only once, so that it closes unless it becomes the target. It
+     * counts against a limit that all clients behind a balancer may share.
+     */
+    private void redial(Set<Address> candidates) {
         Set<Address> advertised = client.knownHosts();
-        for (Address address : List.copyOf(all)) {
+        Set<Address> due = new LinkedHashSet<>();
+        for (Address address : candidates) {
             Address again =
                     mayBeBalancer(address, advertised)
                             ? client.redial(address.firstDial(), leaderlessMillis)
                             : null;
             if (again != null) {
-                all.add(again);
+                due.add(again);
             }
         }
-        return all;
+        redialled.retainAll(due);
+        for (Address address : due) {
+            if (redialled.add(address)) {
+                probe(address);
+            }
+        }
     }
 
     /** An address is one host's if the hosts advertise it beside others. */
