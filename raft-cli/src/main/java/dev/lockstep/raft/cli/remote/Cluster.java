@@ -94,11 +94,17 @@ public final class Cluster {
                 info -> info.groups() > 0 && info.unavailableGroups() == 0 && !isPartial(info));
     }
 
-    /** Returns whether most voters could not be asked, as by an endpoint that reaches no other. */
+    /** Returns whether the endpoint could not ask some leader, or most voters. */
     private static boolean isPartial(ClusterInfo info) {
         List<ClusterNode> voters =
                 info.nodes().stream().filter(node -> node.voterIn() > 0).toList();
-        return 2 * voters.stream().filter(node -> node.info() == null).count() > voters.size();
+        int led = 0;
+        for (ClusterNode node : info.nodes()) {
+            NodeInfo report = node.info();
+            led += report == null ? 0 : report.leading();
+        }
+        return led < info.groups()
+                || 2 * voters.stream().filter(node -> node.info() == null).count() > voters.size();
     }
 
     /**
