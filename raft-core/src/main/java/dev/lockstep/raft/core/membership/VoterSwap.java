@@ -89,7 +89,8 @@ public final class VoterSwap {
 
     private long votersLeft() {
         Stream<NodeId> voters = current.voters().stream().map(ReplicaId::node);
-        Stream<NodeId> all = Stream.concat(voters, newNodes.stream()).distinct();
+        List<NodeId> added = nodes(change, Action.ADD_VOTER, Action.JOIN, Action.PROMOTE);
+        Stream<NodeId> all = Stream.concat(voters, added.stream()).distinct();
         return all.filter(node -> !leavingNodes(change).contains(node)).count();
     }
 

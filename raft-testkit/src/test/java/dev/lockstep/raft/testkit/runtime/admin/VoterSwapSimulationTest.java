@@ -408,6 +408,19 @@ class VoterSwapSimulationTest {
     }
 
     @Test
+    void promotionsWaitForTheSlowerNewcomerOfASwap() {
+        start(3, 1);
+        var change = swap("n2");
+        restoreMillis = 15_000;
+        change.addVoter(cluster.add()).remove("n3");
+        assertThatThrownBy(request("n1", change.build())::join).hasCauseInstanceOf(NotDone.class);
+        var rest = MembershipChange.builder().promote("n4").promote("n5").remove("n2").remove("n3");
+
+        assertThat(names(request("n1", rest.build()).join().membership().voters()))
+                .containsExactly("n1", "n4", "n5");
+    }
+
+    @Test
     void swapIsRepeatedAfterAnotherChange() {
         MembershipChange change = swapThatHasTimedOut();
         request("n1", MembershipChange.builder().addLearner(cluster.add()).build()).join();
