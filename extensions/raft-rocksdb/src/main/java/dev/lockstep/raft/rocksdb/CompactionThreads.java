@@ -10,7 +10,19 @@ final class CompactionThreads {
     /** A running compaction usually ends within this time once it is cancelled. */
     private static final long CANCEL_MILLIS = 250;
 
+    /** At most doubles the running compactions, because the output of each needs free space. */
+    private static final int MAX_ADDED = 2;
+
     private CompactionThreads() {}
+
+    /** Returns whether the threads that a close adds would not reach a compaction queued now. */
+    static boolean hasLongQueue() {
+        return queued() >= MAX_ADDED;
+    }
+
+    private static int queued() {
+        return Env.getDefault().getThreadPoolQueueLen(Priority.LOW);
+    }
 
     /** Keeps a rewrite from delaying RocksDB's own compactions, which have a single thread. */
     static synchronized void ensureSecond() {
@@ -29,7 +41,7 @@ final class CompactionThreads {
                 if (compacting.tryLock(CANCEL_MILLIS, TimeUnit.MILLISECONDS)) {
                     break;
                 }
-                if (Env.getDefault().getThreadPoolQueueLen(Priority.LOW) > 0) {
+                if (added < MAX_ADDED && queued() > 0) {
                     add(1);
                     added++;
                 }

@@ -475,6 +475,27 @@ class DeletedRowsTest {
         }
     }
 
+    @Test
+    @Tag("slow")
+    void rewriteStaysOutOfALongQueueOfCompactions(@TempDir Path others) throws IOException {
+        Env env = Env.getDefault().setBackgroundThreads(2, Priority.LOW);
+        try (var machine = withDocuments()) {
+            Database database = machine.store.batch().database();
+            List<ScriptedMachine> busy = new ArrayList<>();
+            try {
+                for (int i = 0; i < 4; i++) {
+                    busy.add(slowlyCompacting(others.resolve("store-" + i)));
+                }
+                awaitBackgroundWork().until(() -> env.getThreadPoolQueueLen(Priority.LOW) >= 2);
+
+                assertThat(database.compact(List.of(KeyRange.ALL))).isFalse();
+            } finally {
+                busy.forEach(ScriptedMachine::close);
+            }
+            assertThat(database.compact(List.of(KeyRange.ALL))).isTrue();
+        }
+    }
+
     /** Returns a store whose compaction of level 0 takes half a minute. */
     private static ScriptedMachine slowlyCompacting(Path directory) throws IOException {
         try (var machine = ScriptedMachine.opened(directory)) {
