@@ -87,6 +87,12 @@ class HistoryChangeTest {
         until(() -> remote.history().equals(cluster.local("a").history()));
     }
 
+    /** A client without pending calls stops probing if a closing host has answered its probe. */
+    private void readNewHistory() {
+        until(() -> failure(remote.read(Payload.EMPTY)) == null);
+        awaitNewHistory();
+    }
+
     @Test
     void hostRunsRequestsOnlyInTheExpectedHistory() throws IOException {
         try (Socket socket = new Socket()) {
@@ -190,7 +196,7 @@ class HistoryChangeTest {
     void sessionEndsWithItsHistory() throws IOException {
         RaftSession session = remote.openSession().join();
         recreate(0);
-        awaitNewHistory();
+        readNewHistory();
 
         RaftException ended = failure(session.propose(X));
         assertThat(ended).hasMessageContaining("created again");
@@ -203,7 +209,7 @@ class HistoryChangeTest {
         try (var session = remote.renewingSession()) {
             session.propose(X).join();
             recreate(0);
-            awaitNewHistory();
+            readNewHistory();
 
             RaftException ended = failure(session.propose(X));
             assertThat(ended).hasMessageContaining("created again");
