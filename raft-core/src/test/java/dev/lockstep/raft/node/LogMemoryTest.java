@@ -108,6 +108,8 @@ class LogMemoryTest {
         String follower = cluster.follower();
         RaftGroup leader = cluster.on(cluster.leader());
         get(cluster.on(follower).awaitReady());
+        // A follower can be ready before it has acknowledged the probe that further appends await.
+        eventually(() -> get(leader.report()).peers().stream().allMatch(peer -> peer.match() > 0));
         long term = leader.status().term();
         cluster.disk(follower).maySync = disk;
 
