@@ -6,6 +6,7 @@ import dev.lockstep.raft.admin.AdminServer;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RaftOptions;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -23,7 +24,7 @@ class EndpointChoiceTest {
         List<String> nodes = List.of("n1", "n2", "n3");
         try (Socket closedPort = new Socket();
                 CounterCluster cluster = new CounterCluster("c", RaftOptions.defaults(), nodes)) {
-            closedPort.bind(new InetSocketAddress("127.0.0.1", 0));
+            closedPort.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             for (String node : nodes) {
                 AdminServer.Builder admin = AdminServer.builder().listen("127.0.0.1:0");
                 if (node.equals("n3")) {
