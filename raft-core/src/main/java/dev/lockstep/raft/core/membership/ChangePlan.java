@@ -182,7 +182,7 @@ final class ChangePlan {
                     + node
                     + " has contacted the leader: its host must be running and have this group"
                     + " open, and either it or a member must know the other's address; the leader"
-                    + " is querying it now, so try again in a moment";
+                    + " is querying it now, so try again once that host runs";
         }
         if (newcomer.isWitness() != asWitness) {
             return otherKind(newcomer, asWitness);

@@ -55,7 +55,8 @@ public final class NoLeaderCause {
             return self
                     + " is not a member of the group (last known voters: "
                     + voters
-                    + "). A node becomes one through 'lockstep members add' or, in code, RaftHost.join(...)";
+                    + "). A node becomes one through 'lockstep members add', 'lockstep members"
+                    + " replace' or, in code, RaftHost.join(...)";
         }
         List<NodeId> missing =
                 voters.stream()

@@ -118,7 +118,7 @@ final class PeerListCheck {
                     .warn(
                             LOG,
                             "{} on {}: {} has opened the group but is not a member, so it has no"
-                                    + " vote and receives none of their data. The last known voters are {}. {}",
+                                    + " vote and receives no data. The last known voters are {}. {}",
                             group.group(),
                             self,
                             node,

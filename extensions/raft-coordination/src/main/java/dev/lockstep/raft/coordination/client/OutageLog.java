@@ -139,7 +139,7 @@ public final class OutageLog {
                 + " was unreachable for "
                 + TimeUnit.NANOSECONDS.toMillis(now() - sinceNanos)
                 + " ms: "
-                + LogText.escape(cause())
+                + LogText.escape(cause().replaceFirst("\\.$", ""))
                 + ". This is logged at most once a minute";
     }
 
