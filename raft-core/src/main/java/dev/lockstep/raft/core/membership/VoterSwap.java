@@ -162,7 +162,6 @@ public final class VoterSwap {
             // A requester may finish a swap with promotions, which the leader has made already.
             boolean isPromoted =
                     step.action() == Action.PROMOTE
-                            && !leavingNodes(change).isEmpty()
                             && member != null
                             && current.isVoter(member)
                             && isSurplus(member)

@@ -396,6 +396,20 @@ class VoterSwapSimulationTest {
     }
 
     @Test
+    void newcomersOfASwapCanBePromotedOneByOne() {
+        swapThatHasTimedOut();
+
+        for (String node : List.of("n4", "n5")) {
+            var promoted = request("n1", MembershipChange.builder().promote(node).build()).join();
+            assertThat(names(promoted.membership().voters())).contains(node);
+        }
+        var removals = MembershipChange.builder().remove("n2").remove("n3").build();
+
+        assertThat(names(request("n1", removals).join().membership().voters()))
+                .containsExactly("n1", "n4", "n5");
+    }
+
+    @Test
     void swapIsFinishedByPromotingItsNewcomers() {
         swapThatHasTimedOut();
         var rest = MembershipChange.builder().promote("n4").promote("n5").remove("n2").remove("n3");
