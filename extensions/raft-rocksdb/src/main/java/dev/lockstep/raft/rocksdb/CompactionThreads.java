@@ -15,15 +15,6 @@ final class CompactionThreads {
 
     private CompactionThreads() {}
 
-    /** Returns whether the threads that a close adds would not reach a compaction queued now. */
-    static boolean hasLongQueue() {
-        return queued() >= MAX_ADDED;
-    }
-
-    private static int queued() {
-        return Env.getDefault().getThreadPoolQueueLen(Priority.LOW);
-    }
-
     /** Keeps a rewrite from delaying RocksDB's own compactions, which have a single thread. */
     static synchronized void ensureSecond() {
         Env.getDefault().incBackgroundThreadsIfNeeded(2, Priority.LOW);
@@ -41,7 +32,7 @@ final class CompactionThreads {
                 if (compacting.tryLock(CANCEL_MILLIS, TimeUnit.MILLISECONDS)) {
                     break;
                 }
-                if (added < MAX_ADDED && queued() > 0) {
+                if (added < MAX_ADDED && Env.getDefault().getThreadPoolQueueLen(Priority.LOW) > 0) {
                     add(1);
                     added++;
                 }

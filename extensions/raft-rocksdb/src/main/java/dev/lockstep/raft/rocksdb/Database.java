@@ -315,7 +315,7 @@ final class Database {
         run(() -> options.compaction.setCanceled(false));
     }
 
-    /** Compacts ranges in steps, between RocksDB's own. Returns false if it must be retried. */
+    /** Compacts ranges in steps, between RocksDB's own. Returns false if it was cancelled. */
     boolean compact(List<KeyRange> ranges) throws IOException {
         CompactionThreads.ensureSecond();
         return call(
@@ -323,9 +323,6 @@ final class Database {
                 () -> {
                     try {
                         for (KeyRange keys : ranges) {
-                            if (CompactionThreads.hasLongQueue()) {
-                                return false;
-                            }
                             db.compactRange(rows, keys.from(), keys.to(), options.compaction);
                         }
                         return true;

@@ -477,22 +477,23 @@ class DeletedRowsTest {
 
     @Test
     @Tag("slow")
-    void rewriteStaysOutOfALongQueueOfCompactions(@TempDir Path others) throws IOException {
+    void rewriteTakesItsTurnInALongQueueOfCompactions(@TempDir Path others) throws IOException {
         Env env = Env.getDefault().setBackgroundThreads(2, Priority.LOW);
         try (var machine = withDocuments()) {
-            Database database = machine.store.batch().database();
             List<ScriptedMachine> busy = new ArrayList<>();
             try {
                 for (int i = 0; i < 4; i++) {
                     busy.add(slowlyCompacting(others.resolve("store-" + i)));
                 }
-                awaitBackgroundWork().until(() -> env.getThreadPoolQueueLen(Priority.LOW) >= 2);
+                awaitBackgroundWork().until(() -> env.getThreadPoolQueueLen(Priority.LOW) == 2);
 
-                assertThat(database.compact(List.of(KeyRange.ALL))).isFalse();
+                purge(machine);
+                machine.sync();
+
+                awaitBackgroundWork().until(() -> env.getThreadPoolQueueLen(Priority.LOW) == 3);
             } finally {
                 busy.forEach(ScriptedMachine::close);
             }
-            assertThat(database.compact(List.of(KeyRange.ALL))).isTrue();
         }
     }
 
