@@ -88,6 +88,10 @@ final class Cluster implements AutoCloseable {
         Files.writeString(directory.resolve("slow-reads"), "");
     }
 
+    void loadTables() throws IOException {
+        PageCache.loadTables(directory);
+    }
+
     /** Replaces a node's process with a new one that has the same data and settings. */
     void restart(ChildJvm node) throws IOException, InterruptedException {
         int index = nodes.indexOf(node);

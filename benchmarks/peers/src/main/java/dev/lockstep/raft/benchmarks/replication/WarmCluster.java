@@ -135,6 +135,9 @@ final class WarmCluster implements AutoCloseable {
         if (warmLeader == null) {
             start(brief);
         }
+        if (topology.store() != null) {
+            cluster.loadTables();
+        }
         cluster.wake();
         cluster.spreadLeaders();
         if (topology.groups() == 1 && !cluster.leader().equals(warmLeader) && caveat.isEmpty()) {
