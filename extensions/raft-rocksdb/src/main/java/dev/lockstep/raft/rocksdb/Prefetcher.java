@@ -5,6 +5,7 @@ import java.lang.management.ThreadMXBean;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -31,6 +32,9 @@ final class Prefetcher {
     private static final int READS_PER_SLOW_READ = 16;
 
     private static final int READS_PER_DECISION = 4 * READS_PER_SLOW_READ;
+
+    /** Timing a read takes two system calls, which can add half to the cost of a fast one. */
+    private static final int FAST_READS_PER_SAMPLE = 16;
 
     /** Shared by all stores. Work that finds no free thread is dropped, so none is ever stale. */
     private static final Executor POOL =
@@ -59,6 +63,7 @@ final class Prefetcher {
     private final AtomicInteger slowReads = new AtomicInteger();
     private boolean isUsed;
     private boolean isSlow;
+    private int readsPerSample = 1;
 
     /**
      * Creates a prefetcher.
@@ -71,9 +76,9 @@ final class Prefetcher {
         this.maxBytes = maxBytes;
     }
 
-    /** Makes the apply thread's read, and times it if the state machine names its rows. */
+    /** Makes the apply thread's read, and times it if it is in the sample. */
     byte @Nullable [] read(RowSource rows, byte[] key) {
-        if (!isUsed) {
+        if (!isInSample()) {
             return rows.get(key);
         }
         long startNanos = Waits.nanos();
@@ -84,9 +89,14 @@ final class Prefetcher {
 
     /** Counts a read from the row cache, without which its few misses would decide alone. */
     void recordHit() {
-        if (isUsed) {
+        if (isInSample()) {
             reads.incrementAndGet();
         }
+    }
+
+    /** Random, because a fixed interval could always meet the same row of a command. */
+    private boolean isInSample() {
+        return isUsed && ThreadLocalRandom.current().nextInt(readsPerSample) == 0;
     }
 
     void record(long waitedNanos) {
@@ -101,6 +111,7 @@ final class Prefetcher {
         isUsed = true;
         if (reads.get() >= READS_PER_DECISION) {
             isSlow = (long) READS_PER_SLOW_READ * slowReads.getAndSet(0) >= reads.getAndSet(0);
+            readsPerSample = isSlow ? 1 : FAST_READS_PER_SAMPLE;
         }
         return isSlow;
     }

@@ -70,24 +70,7 @@ class PrefetcherTest {
     @CsvSource({"true, true", "false, false"})
     void readsThatWaitStartItAndThoseThatComputeDoNot(boolean waits, boolean starts) {
         Prefetcher prefetcher = new Prefetcher(key -> 0, 0);
-        RowSource rows =
-                new RowSource() {
-                    @Override
-                    public byte[] get(byte[] key) {
-                        // Longer than a slow read, but so short that few are preempted.
-                        long endNanos = System.nanoTime() + 110_000;
-                        while (System.nanoTime() - endNanos < 0) {
-                            LockSupport.parkNanos(waits ? DISK_NANOS : 0);
-                        }
-                        return key;
-                    }
-
-                    @Override
-                    public List<Row<byte[], byte[]>> page(
-                            KeyRange range, boolean descending, int limit) {
-                        return List.of();
-                    }
-                };
+        RowSource rows = longReads(waits);
 
         await().until(
                         () -> {
@@ -95,6 +78,39 @@ class PrefetcherTest {
                             keys(100).forEach(key -> prefetcher.read(rows, key));
                             return prefetcher.isWorthwhile() == starts;
                         });
+    }
+
+    private static RowSource longReads(boolean waits) {
+        return new RowSource() {
+            @Override
+            public byte[] get(byte[] key) {
+                // Longer than a slow read, but so short that few are preempted.
+                long endNanos = System.nanoTime() + 110_000;
+                while (System.nanoTime() - endNanos < 0) {
+                    LockSupport.parkNanos(waits ? DISK_NANOS : 0);
+                }
+                return key;
+            }
+
+            @Override
+            public List<Row<byte[], byte[]>> page(KeyRange range, boolean descending, int limit) {
+                return List.of();
+            }
+        };
+    }
+
+    @Test
+    void onlyASampleIsTimedAfterFastReads() {
+        Prefetcher prefetcher = new Prefetcher(key -> 0, 0);
+        observe(prefetcher, 100, FAST_NANOS);
+        assertThat(prefetcher.isWorthwhile()).isFalse();
+        RowSource disk = longReads(true);
+
+        keys(100).forEach(key -> prefetcher.read(disk, key));
+        assertThat(prefetcher.isWorthwhile()).isFalse();
+
+        keys(3_000).forEach(key -> prefetcher.read(disk, key));
+        assertThat(prefetcher.isWorthwhile()).isTrue();
     }
 
     @Test
