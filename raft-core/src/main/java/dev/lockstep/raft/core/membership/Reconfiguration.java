@@ -23,6 +23,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.quorum.Quorum;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -82,6 +83,9 @@ public final class Reconfiguration {
     private final ProgressTracker followers;
     public final Learners learners = new Learners();
 
+    /** The nodes that this leader has added for a swap, until a change that names them begins. */
+    private final List<NodeId> newcomers = new ArrayList<>();
+
     private boolean requestPending;
     private long requestId;
 
@@ -126,7 +130,7 @@ public final class Reconfiguration {
             return;
         }
         completeRequest(); // the previous change may have committed since the last drain
-        VoterSwap swap = new VoterSwap(change, configurations, followers, learners);
+        VoterSwap swap = new VoterSwap(change, configurations, followers, learners, newcomers);
         ChangePlan plan = newPlan(skipsWaits);
         String refusal = swap.isExpected() ? plan.refusal(swap.stepsLeft()) : stale(change);
         if (refusal != null) {
@@ -142,6 +146,9 @@ public final class Reconfiguration {
         Effect.ChangeRefused wait = swap.refusal(id, plan.target(), isAtDeadline);
         if (wait == null) {
             begin(id, plan.target());
+            if (requestPending) {
+                change.steps().forEach(step -> newcomers.remove(step.node()));
+            }
             return;
         }
         outbox.add(wait);
@@ -150,6 +157,7 @@ public final class Reconfiguration {
                 && !swap.additions().isEmpty()
                 && first.refusal(swap.additions()) == null) {
             append(first.target());
+            swap.additions().forEach(step -> newcomers.add(step.node()));
         }
     }
 

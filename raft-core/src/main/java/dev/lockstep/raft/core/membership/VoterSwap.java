@@ -39,6 +39,7 @@ public final class VoterSwap {
     private final Configurations known;
     private final ProgressTracker followers;
     private final Learners learners;
+    private final List<NodeId> earlierNewcomers;
 
     /** The current configuration, and the earlier ones that this change may have waited in. */
     private final List<Configurations.At> attempts;
@@ -55,11 +56,13 @@ public final class VoterSwap {
             MembershipChange change,
             Configurations known,
             ProgressTracker followers,
-            Learners learners) {
+            Learners learners,
+            List<NodeId> earlierNewcomers) {
         this.change = change;
         this.known = known;
         this.followers = followers;
         this.learners = learners;
+        this.earlierNewcomers = earlierNewcomers;
         current = known.membership();
         newNodes = newNodes(change);
         attempts = known.history().takeWhile(at -> hasOnlyWaitedSince(at.membership())).toList();
@@ -159,20 +162,25 @@ public final class VoterSwap {
     private Stream<Step> remainderOf(Step step) {
         ReplicaId member = current.on(step.node());
         if (!newNodes.contains(step.node())) {
-            // A requester may finish a swap with promotions, which the leader has made already.
-            boolean isPromoted =
-                    step.action() == Action.PROMOTE
-                            && member != null
-                            && current.isVoter(member)
-                            && isSurplus(member)
-                            && !isHalted(member);
-            return isPromoted ? Stream.empty() : Stream.of(step);
+            return member != null && isTaken(step.action(), member)
+                    ? Stream.empty()
+                    : Stream.of(step);
         }
-        boolean isAdded =
-                member != null
-                        && !formerVoters.contains(member)
-                        && (current.isVoter(member) || current.joining().contains(member));
+        boolean isAdded = member != null && !formerVoters.contains(member) && getsVote(member);
         return isAdded ? Stream.empty() : Stream.of(new Step(Action.ADD_VOTER, step.node()));
+    }
+
+    /** A requester may finish a failed swap with steps that the leader has taken already. */
+    private boolean isTaken(Action action, ReplicaId member) {
+        return switch (action) {
+            case ADD_VOTER -> earlierNewcomers.contains(member.node()) && getsVote(member);
+            case PROMOTE -> current.isVoter(member) && isSurplus(member) && !isHalted(member);
+            default -> false;
+        };
+    }
+
+    private boolean getsVote(ReplicaId member) {
+        return current.isVoter(member) || current.joining().contains(member);
     }
 
     /** Returns why the change to the planned membership must wait or fail, or null. */

@@ -409,6 +409,40 @@ class VoterSwapSimulationTest {
                 .containsExactly("n1", "n4", "n5");
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {0, 60_000})
+    void newcomersOfAFailedSwapCanBeAddedOneByOne(long pauseMillis) {
+        start(3, 1);
+        restoreMillis = 20_000;
+        assertThatThrownBy(request("n1", swap("n2", "n3").build())::join)
+                .hasCauseInstanceOf(NotDone.class);
+        pass(pauseMillis);
+
+        for (String node : List.of("n4", "n5")) {
+            request("n1", MembershipChange.builder().addVoter(node).build()).join();
+            assertAddIsRefused(node);
+        }
+        pass(60_000);
+        var removals = MembershipChange.builder().remove("n2").remove("n3").build();
+
+        assertThat(names(request("n1", removals).join().membership().voters()))
+                .containsExactly("n1", "n4", "n5");
+    }
+
+    @Test
+    void addOfAMemberThatNoFailedSwapHasLeftIsRefused() {
+        start(3, 1);
+        request("n1", swap("n2").build()).join();
+        request("n1", MembershipChange.builder().addVoter(cluster.add()).build()).join();
+
+        List.of("n1", "n4", "n5").forEach(this::assertAddIsRefused);
+    }
+
+    private void assertAddIsRefused(String node) {
+        assertThatThrownBy(request("n1", MembershipChange.builder().addVoter(node).build())::join)
+                .hasMessageContaining("already a member");
+    }
+
     @Test
     void swapIsFinishedByPromotingItsNewcomers() {
         swapThatHasTimedOut();
