@@ -33,8 +33,11 @@ final class Prefetcher {
 
     private static final int READS_PER_DECISION = 4 * READS_PER_SLOW_READ;
 
-    /** Timing a read takes two system calls, which can add half to the cost of a fast one. */
-    private static final int FAST_READS_PER_SAMPLE = 16;
+    /**
+     * Timing a read takes two system calls, which can add half to the cost of a fast one. The
+     * sample thins out gradually, so that a few fast batches on a slow disk delay no decision.
+     */
+    private static final int MAX_READS_PER_SAMPLE = 16;
 
     /** Shared by all stores. Work that finds no free thread is dropped, so none is ever stale. */
     private static final Executor POOL =
@@ -111,7 +114,7 @@ final class Prefetcher {
         isUsed = true;
         if (reads.get() >= READS_PER_DECISION) {
             isSlow = (long) READS_PER_SLOW_READ * slowReads.getAndSet(0) >= reads.getAndSet(0);
-            readsPerSample = isSlow ? 1 : FAST_READS_PER_SAMPLE;
+            readsPerSample = isSlow ? 1 : Math.min(readsPerSample + 1, MAX_READS_PER_SAMPLE);
         }
         return isSlow;
     }

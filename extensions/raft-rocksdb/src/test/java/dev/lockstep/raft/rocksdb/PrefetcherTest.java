@@ -99,15 +99,18 @@ class PrefetcherTest {
         };
     }
 
-    @Test
-    void onlyASampleIsTimedAfterFastReads() {
+    @ParameterizedTest
+    @CsvSource({"1, true", "100, false"})
+    void sampleThinsOutWhileReadsStayFast(int fastBatches, boolean startsAtOnce) {
         Prefetcher prefetcher = new Prefetcher(key -> 0, 0);
-        observe(prefetcher, 100, FAST_NANOS);
-        assertThat(prefetcher.isWorthwhile()).isFalse();
+        for (int batch = 0; batch < fastBatches; batch++) {
+            observe(prefetcher, 100, FAST_NANOS);
+            assertThat(prefetcher.isWorthwhile()).isFalse();
+        }
         RowSource disk = longReads(true);
 
-        keys(100).forEach(key -> prefetcher.read(disk, key));
-        assertThat(prefetcher.isWorthwhile()).isFalse();
+        keys(300).forEach(key -> prefetcher.read(disk, key));
+        assertThat(prefetcher.isWorthwhile()).isEqualTo(startsAtOnce);
 
         keys(3_000).forEach(key -> prefetcher.read(disk, key));
         assertThat(prefetcher.isWorthwhile()).isTrue();
