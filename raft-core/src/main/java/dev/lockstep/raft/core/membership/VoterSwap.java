@@ -166,21 +166,23 @@ public final class VoterSwap {
                     ? Stream.empty()
                     : Stream.of(step);
         }
-        boolean isAdded = member != null && !formerVoters.contains(member) && getsVote(member);
+        boolean isAdded =
+                member != null
+                        && !formerVoters.contains(member)
+                        && (current.isVoter(member) || current.joining().contains(member));
         return isAdded ? Stream.empty() : Stream.of(new Step(Action.ADD_VOTER, step.node()));
     }
 
     /** A requester may finish a failed swap with steps that the leader has taken already. */
     private boolean isTaken(Action action, ReplicaId member) {
+        boolean votes = current.isVoter(member) && !isHalted(member);
         return switch (action) {
-            case ADD_VOTER -> earlierNewcomers.contains(member.node()) && getsVote(member);
-            case PROMOTE -> current.isVoter(member) && isSurplus(member) && !isHalted(member);
+            case ADD_VOTER ->
+                    earlierNewcomers.contains(member.node())
+                            && (votes || current.joining().contains(member));
+            case PROMOTE -> votes && isSurplus(member);
             default -> false;
         };
-    }
-
-    private boolean getsVote(ReplicaId member) {
-        return current.isVoter(member) || current.joining().contains(member);
     }
 
     /** Returns why the change to the planned membership must wait or fail, or null. */

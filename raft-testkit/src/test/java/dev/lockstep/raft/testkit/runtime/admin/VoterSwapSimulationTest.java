@@ -438,6 +438,15 @@ class VoterSwapSimulationTest {
         List.of("n1", "n4", "n5").forEach(this::assertAddIsRefused);
     }
 
+    @Test
+    void addOfANewcomerThatDiedAsAVoterIsRefused() {
+        swapThatHasTimedOut();
+        cluster.stop("n4");
+        pass(30_000);
+
+        assertAddIsRefused("n4");
+    }
+
     private void assertAddIsRefused(String node) {
         assertThatThrownBy(request("n1", MembershipChange.builder().addVoter(node).build())::join)
                 .hasMessageContaining("already a member");
