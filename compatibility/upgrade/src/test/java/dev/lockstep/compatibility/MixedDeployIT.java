@@ -154,6 +154,8 @@ class MixedDeployIT {
         group.openEverywhere(orders(Types.ORIGINAL));
         assertThat(group.ask("n1", "propose", CUSTOMER)).isEqualTo("1");
         for (String node : PAIR) {
+            // A follower can get the leader's result before it has applied the command itself.
+            assertThat(group.ask(node, "read", CUSTOMER)).isEqualTo("1");
             group.deploy(node, orders(Types.ORIGINAL), ACCEPTED); // closing syncs the store
         }
         assertThat(group.ask("n2", "propose", CUSTOMER)).isEqualTo("2");
