@@ -42,8 +42,9 @@
         <lockstep.fifth-release>0aaed622460c534b0da6d1f39c14395ddf24a4b2</lockstep.fifth-release>
         <lockstep.sixth-release>268aebce4e7213c096eeb7f768c297079300e2c0</lockstep.sixth-release>
         <lockstep.seventh-release>b20fe5e4854fd63e637d3d0a552318c132fc916a</lockstep.seventh-release>
+        <lockstep.eighth-release>4b88e917c0e5de36a46c46e6ec8eb968bd2184ac</lockstep.eighth-release>
         <!-- The latest release. The harness also upgrades from it. -->
-        <lockstep.released>4b88e917c0e5de36a46c46e6ec8eb968bd2184ac</lockstep.released>
+        <lockstep.released>82ad0b1659fb81033f78b763a88de749317f4d87</lockstep.released>
         <!-- Whole clusters of processes, which have deadlines to keep. -->
         <lockstep.forks>2</lockstep.forks>
         <skipITs>${skipTests}</skipITs>
@@ -159,6 +160,7 @@
                         <lockstep.fifth-release>${lockstep.fifth-release}</lockstep.fifth-release>
                         <lockstep.sixth-release>${lockstep.sixth-release}</lockstep.sixth-release>
                         <lockstep.seventh-release>${lockstep.seventh-release}</lockstep.seventh-release>
+                        <lockstep.eighth-release>${lockstep.eighth-release}</lockstep.eighth-release>
                         <lockstep.released>${lockstep.released}</lockstep.released>
                         <maven.home>${maven.home}</maven.home>
                         <maven.repo.local>${settings.localRepository}</maven.repo.local>

@@ -19,7 +19,8 @@ enum Release {
     FIFTH("lockstep.fifth-release"),
     SIXTH("lockstep.sixth-release"),
     SEVENTH("lockstep.seventh-release"),
-    EIGHTH("lockstep.released");
+    EIGHTH("lockstep.eighth-release"),
+    NINTH("lockstep.released");
 
     private final String property;
 
