@@ -22,7 +22,10 @@
         - Shards: a move continues after an upgrade and after a rollback, and every key stays on its shard.
         - Deploys: old and new hosts accept a harmless change of an application's types, and stop a faulty one.
         - Promotions: a learner of either version gets its vote from a leader of the other only when it is due.
-        - Swaps: a swap of voters that waits under a leader of one version ends under the other.
+        - Swaps: a swap of voters that waits or has failed under a leader of one version ends under the other.
+        - Transfers: a leader of either version answers the other's request for a transfer of leadership.
+        - Sessions: a renewing session of either version applies each command once and in order while hosts restart.
+        - TLS: a cluster of old and new hosts and clients moves from plaintext to TLS, and loses no write.
         - Deleted rows: each version opens a store that the other has compacted, and continues its count.
         - ShedLock: old and new lock providers honor each other's entries.
         - Clients: old and new clients and lockstep commands work with old and new hosts.

@@ -172,6 +172,16 @@ final class CoordinationCluster implements AutoCloseable {
         return launch(version, token, main.getName(), name, running(Ports::client), token);
     }
 
+    /** Starts a client that takes a configuration file, with the running hosts as its seeds. */
+    Program configuredClient(Version version, Class<?> main, String role, List<String> keys)
+            throws IOException {
+        List<String> lines = new ArrayList<>(keys);
+        lines.add("cluster=" + name);
+        lines.add("client.seeds=" + running(Ports::client));
+        Path file = Files.write(directory.resolve(role + ".properties"), lines);
+        return launch(version, role, main.getName(), file);
+    }
+
     Program host(String node) {
         return hosts.get(node);
     }
