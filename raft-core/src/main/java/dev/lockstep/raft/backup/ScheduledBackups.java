@@ -3,6 +3,7 @@ package dev.lockstep.raft.backup;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.node.HostExtension;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.runtime.loop.Threads;
 import dev.lockstep.raft.spi.Clock;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -87,7 +88,7 @@ public final class ScheduledBackups implements HostExtension {
         scheduler = created;
         String probe = "lockstep-backup-" + host.identity().node() + "-probe";
         Runnable unusedRemoval = host.reportFindings(new BackupCheck(probe, this::status));
-        thread = startDaemon("lockstep-backup-" + host.identity().node(), created::run);
+        thread = Threads.startDaemon("lockstep-backup-" + host.identity().node(), created::run);
     }
 
     @Override
@@ -97,7 +98,7 @@ public final class ScheduledBackups implements HostExtension {
         if (running != null && worker != null) {
             running.stop();
             // An interrupt closes the worker's file channel, which blocks if the volume hangs.
-            startDaemon(worker.getName() + "-stop", worker::interrupt);
+            Threads.startDaemon(worker.getName() + "-stop", worker::interrupt);
         }
     }
 
@@ -111,13 +112,6 @@ public final class ScheduledBackups implements HostExtension {
                 Thread.currentThread().interrupt();
             }
         }
-    }
-
-    private static Thread startDaemon(String name, Runnable task) {
-        Thread started = new Thread(task, name);
-        started.setDaemon(true);
-        started.start();
-        return started;
     }
 
     /** Configures scheduled backups. Not thread-safe. */

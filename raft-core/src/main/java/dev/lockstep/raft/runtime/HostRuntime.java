@@ -20,6 +20,7 @@ import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.loop.LoopWatch;
 import dev.lockstep.raft.runtime.loop.SerialPool;
+import dev.lockstep.raft.runtime.loop.Threads;
 import dev.lockstep.raft.runtime.loop.Watchdog;
 import dev.lockstep.raft.runtime.monitor.FlightRecorder;
 import dev.lockstep.raft.runtime.monitor.GuardedListener;
@@ -401,9 +402,7 @@ public final class HostRuntime {
     /** A resolver may hang, so it gets a thread for which nothing waits. */
     private void lookUp(Runnable task) {
         if (workers.canStall()) {
-            Thread thread = new Thread(task, "lockstep-" + store.identity().node() + "-addresses");
-            thread.setDaemon(true);
-            thread.start();
+            Threads.startDaemon("lockstep-" + store.identity().node() + "-addresses", task);
         } else {
             task.run();
         }

@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.loop.Threads;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.Peers;
@@ -26,11 +27,9 @@ public final class LifecycleLog {
             write.run();
             return;
         }
-        Thread thread = new Thread(write, "lockstep-" + store.identity().node() + "-start");
-        thread.setDaemon(true);
+        String name = "lockstep-" + store.identity().node() + "-start";
         try {
-            thread.start();
-            thread.join(MAX_WAIT_MILLIS);
+            Threads.startDaemon(name, write).join(MAX_WAIT_MILLIS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (OutOfMemoryError noThread) {

@@ -6,7 +6,7 @@ import dev.lockstep.raft.admin.http.Response;
 import dev.lockstep.raft.admin.http.Route;
 import dev.lockstep.raft.admin.v1.AdminApi;
 import dev.lockstep.raft.node.RaftHost;
-import io.netty.util.concurrent.DefaultThreadFactory;
+import dev.lockstep.raft.transport.netty.platform.NetworkThreads;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -30,7 +30,7 @@ final class AdminRoutes implements AutoCloseable {
     private final Map<String, Route> routes = new ConcurrentHashMap<>();
     private final ExecutorService scraper =
             Executors.newSingleThreadExecutor(
-                    new DefaultThreadFactory("lockstep-admin-metrics", true));
+                    NetworkThreads.forPool("lockstep-admin-metrics"));
     private final RaftHost host;
     private final AdminApi api;
     private volatile boolean stopped;

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.client;
 
+import dev.lockstep.raft.transport.netty.platform.NetworkThreads;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -12,7 +13,7 @@ final class TokenPoller implements AutoCloseable {
     /** A tenth of the default timeout of calls and leases. */
     private static final long POLL_MILLIS = 1000;
 
-    private final Thread thread = new Thread(this::run, "lockstep-client-token");
+    private final Thread thread = NetworkThreads.daemon(this::run, "lockstep-client-token");
     private final Supplier<String> source;
     private final Consumer<String> renewal;
     private String latest;
@@ -26,7 +27,6 @@ final class TokenPoller implements AutoCloseable {
     }
 
     void start() {
-        thread.setDaemon(true);
         thread.start();
     }
 

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.health;
 
 import dev.lockstep.raft.runtime.logging.Phrases;
+import dev.lockstep.raft.runtime.loop.Threads;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.concurrent.Callable;
@@ -65,10 +66,8 @@ public final class VolumeProbe<T> {
 
     private FutureTask<T> start() {
         FutureTask<T> task = new FutureTask<>(read);
-        Thread thread = new Thread(task, threadName);
-        thread.setDaemon(true);
         startNanos = System.nanoTime();
-        thread.start();
+        Threads.startDaemon(threadName, task);
         running = task;
         return task;
     }

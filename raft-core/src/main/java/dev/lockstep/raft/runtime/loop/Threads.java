@@ -19,6 +19,15 @@ public final class Threads implements Workers {
         return new ThreadLoop(nameOf(name, node));
     }
 
+    /** Starts a daemon that has the caller's context class loader but none of its thread locals. */
+    public static Thread startDaemon(String name, Runnable task) {
+        Thread thread = new Thread(null, task, name, 0, false);
+        thread.setContextClassLoader(Thread.currentThread().getContextClassLoader());
+        thread.setDaemon(true);
+        thread.start();
+        return thread;
+    }
+
     /** Returns the name of a loop's thread. */
     public static String nameOf(String loop, NodeId node) {
         return "lockstep-" + loop + "-" + node;

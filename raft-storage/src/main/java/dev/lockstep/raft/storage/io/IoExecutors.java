@@ -74,8 +74,10 @@ public record IoExecutors(Executor preparing, Predicate<Runnable> writing, int m
         }
     }
 
-    private static Thread thread(Runnable work, String name) {
-        Thread thread = new Thread(work, name);
+    /** Creates a daemon with the caller's context class loader but none of its thread locals. */
+    public static Thread thread(Runnable work, String name) {
+        Thread thread = new Thread(null, work, name, 0, false);
+        thread.setContextClassLoader(Thread.currentThread().getContextClassLoader());
         thread.setDaemon(true);
         return thread;
     }

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.storage.wal;
 
 import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.storage.io.IoExecutors;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.concurrent.Callable;
@@ -34,7 +35,7 @@ public final class OpeningThread {
                         result.completeExceptionally(e);
                     }
                 };
-        new Thread(task, "lockstep-wal-open").start();
+        IoExecutors.thread(task, "lockstep-wal-open").start();
         LogStore store = join(result);
         if (Thread.interrupted()) {
             try (store) {

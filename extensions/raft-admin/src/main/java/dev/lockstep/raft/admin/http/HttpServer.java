@@ -2,6 +2,7 @@ package dev.lockstep.raft.admin.http;
 
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.spi.FileDescriptors;
+import dev.lockstep.raft.transport.netty.platform.NetworkThreads;
 import dev.lockstep.raft.transport.netty.platform.SharedPool;
 import dev.lockstep.raft.transport.netty.platform.SocketBackend;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
@@ -17,7 +18,6 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.codec.http.HttpRequestDecoder;
 import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -90,12 +90,11 @@ public final class HttpServer implements AutoCloseable {
         String name = "lockstep-admin-" + node;
         loop =
                 SocketBackend.newLoop(
-                        new DefaultThreadFactory(name, true),
+                        NetworkThreads.forEventLoop(name),
                         failure -> LOG.error("{} failed", name, failure));
         channels = new DefaultChannelGroup(loop.next(), true);
-        streams = Executors.newCachedThreadPool(new DefaultThreadFactory(name + "-stream", true));
-        tlsWork =
-                Executors.newScheduledThreadPool(2, new DefaultThreadFactory(name + "-tls", true));
+        streams = Executors.newCachedThreadPool(NetworkThreads.forPool(name + "-stream"));
+        tlsWork = Executors.newScheduledThreadPool(2, NetworkThreads.forPool(name + "-tls"));
         Map<Route.Kind, Semaphore> permits = new EnumMap<>(Route.Kind.class);
         shared =
                 new Exchange.Shared(

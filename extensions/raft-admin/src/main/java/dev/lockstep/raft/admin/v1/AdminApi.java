@@ -46,8 +46,8 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.Backup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.transport.netty.platform.NetworkThreads;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.List;
@@ -115,7 +115,7 @@ public final class AdminApi implements AutoCloseable {
 
     private final RaftHost host;
     private final ExecutorService executor =
-            Executors.newSingleThreadExecutor(new DefaultThreadFactory("lockstep-admin-api", true));
+            Executors.newSingleThreadExecutor(NetworkThreads.forPool("lockstep-admin-api"));
     private final PeerClient peers;
     private final SharedCall<NodeReport> reports;
     private final ClusterSurvey survey;

@@ -12,7 +12,7 @@ import dev.lockstep.raft.admin.api.RevokeRequest;
 import dev.lockstep.raft.admin.api.WatchRequest;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
-import io.netty.util.concurrent.DefaultThreadFactory;
+import dev.lockstep.raft.transport.netty.platform.NetworkThreads;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -38,7 +38,7 @@ final class CoordinationApi implements AutoCloseable {
 
     /** Calls on maps block. The limit on running requests bounds these threads. */
     private final ExecutorService mapCalls =
-            Executors.newCachedThreadPool(new DefaultThreadFactory("lockstep-admin-maps", true));
+            Executors.newCachedThreadPool(NetworkThreads.forPool("lockstep-admin-maps"));
 
     CoordinationApi(RaftHost host, GroupOperations operations, Executor executor) {
         this.host = host;

@@ -13,7 +13,7 @@ import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.runtime.request.Reachability;
 import dev.lockstep.raft.spi.ResultAccount;
-import io.netty.util.concurrent.DefaultThreadFactory;
+import dev.lockstep.raft.transport.netty.platform.NetworkThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -58,7 +58,7 @@ public final class ClientRuntime {
     private final NetworkLoop loop;
     private final CallbackThread callbacks;
     private final ExecutorService lookups =
-            Executors.newCachedThreadPool(new DefaultThreadFactory("lockstep-client-dns", true));
+            Executors.newCachedThreadPool(NetworkThreads.forPool("lockstep-client-dns"));
     private final AtomicLong pendingBytes = new AtomicLong();
     private final AtomicLong urgentBytes = new AtomicLong();
     private final AtomicLong undeliveredBytes = new AtomicLong();

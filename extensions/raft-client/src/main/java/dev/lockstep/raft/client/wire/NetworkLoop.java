@@ -1,9 +1,9 @@
 package dev.lockstep.raft.client.wire;
 
+import dev.lockstep.raft.transport.netty.platform.NetworkThreads;
 import dev.lockstep.raft.transport.netty.platform.SocketBackend;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
 import io.netty.channel.EventLoopGroup;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -39,13 +39,13 @@ public final class NetworkLoop implements Executor {
     /** Creates a loop that, with {@code nio}, serves NIO sockets even where epoll is available. */
     public NetworkLoop(String name, @Nullable ClientPortTls tls, boolean nio) {
         this.name = name;
-        ThreadFactory threads = new DefaultThreadFactory(name, true);
+        ThreadFactory threads = NetworkThreads.forEventLoop(name);
         group =
                 nio
                         ? SocketBackend.newNioLoop(threads, this::failed)
                         : SocketBackend.newLoop(threads, this::failed);
         tlsWork =
-                Executors.newScheduledThreadPool(2, new DefaultThreadFactory(name + "-tls", true));
+                Executors.newScheduledThreadPool(2, NetworkThreads.forPool(name + "-tls"));
         usesTls = tls != null;
         if (tls != null) {
             long millis = tls.settings().reloadInterval().toMillis();

@@ -15,6 +15,7 @@ import dev.lockstep.raft.transport.netty.address.NameLookup;
 import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
 import dev.lockstep.raft.transport.netty.platform.LoopThread;
 import dev.lockstep.raft.transport.netty.platform.NettyEventLoop;
+import dev.lockstep.raft.transport.netty.platform.NetworkThreads;
 import dev.lockstep.raft.transport.netty.platform.SocketBackend;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
 import dev.lockstep.raft.transport.netty.tls.PlaintextFinding;
@@ -380,10 +381,6 @@ public final class TransportRuntime {
                 THREAD_IDLE_SECONDS,
                 TimeUnit.SECONDS,
                 queue,
-                task -> {
-                    Thread thread = new Thread(task, name);
-                    thread.setDaemon(true);
-                    return thread;
-                });
+                task -> NetworkThreads.daemon(task, name));
     }
 }
