@@ -19,7 +19,6 @@ import io.netty.handler.ssl.NotSslRecordException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -59,8 +58,6 @@ final class Connection extends FrameHandler {
 
     private static final String CHECK_PORT =
             ". Check that this is a client port, and that both ends or neither use TLS";
-
-    private static final SecureRandom RANDOM = new SecureRandom();
 
     /** A request in flight. An ordered command outside a session cannot be sent again. */
     private record Pending(Consumer<Response> handler, boolean unrepeatable) {}
@@ -332,7 +329,7 @@ final class Connection extends FrameHandler {
     public void channelActive(ChannelHandlerContext context) {
         wasActive = true;
         if (tls == null && !known.isOlder && !closed) {
-            restOfHello = writeHeader(RANDOM.nextLong(), hello(settings.hello().version()));
+            restOfHello = writeHeader(loop.nonces().next(), hello(settings.hello().version()));
         }
     }
 

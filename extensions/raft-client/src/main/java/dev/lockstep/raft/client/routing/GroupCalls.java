@@ -36,7 +36,7 @@ final class GroupCalls implements Router.Listener {
     private final Router router;
     private final GroupHistory history;
     private final OutageWarning outage;
-    private final ProposalOrder proposals = new ProposalOrder();
+    private final ProposalOrder proposals;
 
     /** The calls that have a deadline, oldest first. */
     private final Set<Call> timed = new LinkedHashSet<>();
@@ -69,6 +69,7 @@ final class GroupCalls implements Router.Listener {
     GroupCalls(String group, ClientRuntime client) {
         this.group = group;
         this.client = client;
+        proposals = new ProposalOrder(client.loop().nonces().next());
         history = client.history(group);
         commandWindow = new CallWindow(client.settings().timeout(), System.nanoTime());
         readWindow = new CallWindow(client.settings().timeout(), System.nanoTime());

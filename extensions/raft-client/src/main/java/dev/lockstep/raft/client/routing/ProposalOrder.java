@@ -1,7 +1,6 @@
 package dev.lockstep.raft.client.routing;
 
 import dev.lockstep.raft.client.wire.Request;
-import java.security.SecureRandom;
 import java.util.Comparator;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -18,9 +17,7 @@ import org.jspecify.annotations.Nullable;
  * one.
  */
 final class ProposalOrder {
-    private static final SecureRandom STREAMS = new SecureRandom();
-
-    private final long stream = STREAMS.nextLong() | 1;
+    private final long stream;
     private final TreeSet<Call> waiting =
             new TreeSet<>(Comparator.comparingLong(call -> call.order));
     private @Nullable Connection connection;
@@ -34,6 +31,10 @@ final class ProposalOrder {
 
     private boolean retrying;
     private long resumeNanos;
+
+    ProposalOrder(long nonce) {
+        stream = nonce | 1;
+    }
 
     void add(Call call) {
         waiting.add(call);

@@ -14,7 +14,6 @@ import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.runtime.request.DirectCalls;
 import dev.lockstep.raft.runtime.request.Reachability;
 import dev.lockstep.raft.spi.ReadLevel;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -27,9 +26,6 @@ import org.jspecify.annotations.Nullable;
 record RemoteGroup(
         GroupId id, ClientRuntime client, boolean isDirect, GroupHistory.@Nullable Pin pin)
         implements GroupClient, DirectCompletion, HistoryPinning, Reachability {
-    /** A session's nonce is what keeps other clients out of it. */
-    private static final SecureRandom NONCES = new SecureRandom();
-
     private static Stamped stamped(Response response) {
         return ((Response.Result) response).value();
     }
@@ -71,8 +67,9 @@ record RemoteGroup(
     @Override
     public CompletableFuture<RaftSession> openSession() {
         boolean direct = completesDirectly();
+        long nonce = client.loop().nonces().next(); // keeps other clients out of the session
         return call(
-                new Request.OpenSession(id.name(), NONCES.nextLong()),
+                new Request.OpenSession(id.name(), nonce),
                 response -> {
                     Response.Session opened = (Response.Session) response;
                     client.ticker().fitTimeout(opened.timeoutMillis());

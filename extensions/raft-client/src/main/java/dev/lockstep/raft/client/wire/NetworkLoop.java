@@ -1,6 +1,7 @@
 package dev.lockstep.raft.client.wire;
 
 import dev.lockstep.raft.transport.netty.platform.NetworkThreads;
+import dev.lockstep.raft.transport.netty.platform.Nonces;
 import dev.lockstep.raft.transport.netty.platform.SocketBackend;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
 import io.netty.channel.EventLoopGroup;
@@ -24,6 +25,7 @@ public final class NetworkLoop implements Executor {
     private static final long TLS_QUIET_MILLIS = 50;
     private static final long CLOSE_MILLIS = 5000;
 
+    private final Nonces nonces = new Nonces();
     private final String name;
     private final EventLoopGroup group;
     private final ScheduledExecutorService tlsWork;
@@ -44,8 +46,7 @@ public final class NetworkLoop implements Executor {
                 nio
                         ? SocketBackend.newNioLoop(threads, this::failed)
                         : SocketBackend.newLoop(threads, this::failed);
-        tlsWork =
-                Executors.newScheduledThreadPool(2, NetworkThreads.forPool(name + "-tls"));
+        tlsWork = Executors.newScheduledThreadPool(2, NetworkThreads.forPool(name + "-tls"));
         usesTls = tls != null;
         if (tls != null) {
             long millis = tls.settings().reloadInterval().toMillis();
@@ -61,6 +62,11 @@ public final class NetworkLoop implements Executor {
 
     public Executor tlsWork() {
         return tlsWork;
+    }
+
+    /** Returns a source of unpredictable values that does not block the loop. */
+    public Nonces nonces() {
+        return nonces;
     }
 
     public boolean inLoop() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.client.Frames;
 import dev.lockstep.raft.client.wire.Body;
+import dev.lockstep.raft.client.wire.NetworkLoop;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
 import dev.lockstep.raft.model.ClusterId;
@@ -82,7 +83,9 @@ class ConnectionTest {
     @Test
     void earlyHeaderIsGivenUpForAnOlderHost() {
         Dialer.Known known = new Dialer.Known();
-        Connection first = new Connection(null, SETTINGS, null, known, null, null);
+        NetworkLoop loop = new NetworkLoop("test", null);
+        loop.close(() -> {}); // the connection needs only its nonces
+        Connection first = new Connection(null, SETTINGS, loop, known, null, null);
         EmbeddedChannel early = new EmbeddedChannel(first);
 
         early.writeInbound(

@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ProposalOrderTest {
-    private final ProposalOrder order = new ProposalOrder();
+    private final ProposalOrder order = new ProposalOrder(1);
     private final Connection one = new Connection(null, null, null, new Dialer.Known(), null, null);
     private final Connection other =
             new Connection(null, null, null, new Dialer.Known(), null, null);

@@ -12,6 +12,7 @@ import dev.lockstep.raft.transport.netty.flow.ReceiveDelay;
 import dev.lockstep.raft.transport.netty.format.MessageFormats;
 import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
+import dev.lockstep.raft.transport.netty.platform.Nonces;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
 import dev.lockstep.raft.transport.netty.tls.TlsManager;
 import io.netty.channel.Channel;
@@ -50,6 +51,7 @@ final class ConnectionContext {
     volatile boolean acceptsPlaintext;
     volatile boolean dialsTls;
 
+    final Nonces challenges = new Nonces();
     final NodeIdClaims claims = new NodeIdClaims();
     final RefusalReporter refusals;
 

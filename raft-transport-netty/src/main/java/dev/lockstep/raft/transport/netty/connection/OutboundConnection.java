@@ -8,7 +8,6 @@ import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
-import java.security.SecureRandom;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -18,11 +17,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class OutboundConnection extends PeerConnection {
     private static final byte[] NO_PREFIX = {};
-    private static final SecureRandom CHALLENGES = new SecureRandom();
 
     private final NodeId peer;
     private final Listener owner;
-    private final long challenge = CHALLENGES.nextLong();
+    private final long challenge = host.challenges.next();
     private boolean answered;
     private boolean settled;
 
