@@ -19,18 +19,33 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Maps paths to the health checks, the metrics, the API and the dashboard's files. */
 final class AdminRoutes implements AutoCloseable {
-    private static final Pattern FILE = Pattern.compile("(?:/[\\w-]+){1,3}\\.(html|css|js|svg)");
+    /** Read in advance, because the event loop must not read from a jar. */
+    static final List<String> DASHBOARD_FILES =
+            List.of(
+                    "api.js",
+                    "charts.js",
+                    "coordination.js",
+                    "dashboard.css",
+                    "detail.js",
+                    "dom.js",
+                    "events.js",
+                    "findings.js",
+                    "format.js",
+                    "groups.js",
+                    "icon.svg",
+                    "index.html",
+                    "keys.js",
+                    "main.js",
+                    "nodes.js",
+                    "pager.js");
 
     private final Map<String, Route> routes = new ConcurrentHashMap<>();
     private final ExecutorService scraper =
-            Executors.newSingleThreadExecutor(
-                    NetworkThreads.forPool("lockstep-admin-metrics"));
+            Executors.newSingleThreadExecutor(NetworkThreads.forPool("lockstep-admin-metrics"));
     private final RaftHost host;
     private final AdminApi api;
     private volatile boolean stopped;
@@ -67,10 +82,11 @@ final class AdminRoutes implements AutoCloseable {
                     };
             routes.put(path, call(kind, request -> api.post(path, request.body())));
         }
+        DASHBOARD_FILES.forEach(name -> routes.computeIfAbsent("/" + name, AdminRoutes::file));
     }
 
     @Nullable Route find(String path) {
-        return routes.computeIfAbsent(path.equals("/") ? "/index.html" : path, AdminRoutes::file);
+        return routes.get(path.equals("/") ? "/index.html" : path);
     }
 
     /** Refuses further API requests. */
@@ -137,15 +153,12 @@ final class AdminRoutes implements AutoCloseable {
     }
 
     private static @Nullable Route file(String path) {
-        Matcher name = FILE.matcher(path);
-        if (!name.matches()) {
-            return null;
-        }
+        String extension = path.substring(path.lastIndexOf('.') + 1);
         String type =
-                switch (name.group(1)) {
+                switch (extension) {
                     case "js" -> "text/javascript";
                     case "svg" -> "image/svg+xml";
-                    default -> "text/" + name.group(1);
+                    default -> "text/" + extension;
                 };
         try (InputStream in = AdminRoutes.class.getResourceAsStream("dashboard" + path)) {
             if (in == null) {
