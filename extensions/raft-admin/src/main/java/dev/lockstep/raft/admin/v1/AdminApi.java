@@ -174,7 +174,8 @@ public final class AdminApi implements AutoCloseable {
 
     private CompletableFuture<ClusterInfo> status() {
         return shards.runsASet()
-                ? HandoverFilter.survey(survey::cluster, RaftOptions.defaults().heartbeatInterval())
+                ? HandoverFilter.survey(
+                        survey::cluster, RaftOptions.defaults().heartbeatInterval(), executor)
                 : survey.cluster();
     }
 

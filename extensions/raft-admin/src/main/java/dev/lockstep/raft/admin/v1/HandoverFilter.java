@@ -19,16 +19,21 @@ final class HandoverFilter {
      * Returns the first survey, or a second one if all nodes responded but some group was amiss.
      */
     static CompletableFuture<ClusterInfo> survey(
-            Supplier<CompletableFuture<ClusterInfo>> survey, Duration heartbeat) {
-        Executor later =
-                CompletableFuture.delayedExecutor(heartbeat.toNanos(), TimeUnit.NANOSECONDS);
+            Supplier<CompletableFuture<ClusterInfo>> survey,
+            Duration heartbeat,
+            Executor executor) {
         return survey.get()
                 .thenCompose(
                         first ->
                                 mayBeHandover(first)
-                                        ? CompletableFuture.runAsync(() -> {}, later)
-                                                .thenCompose(unused -> survey.get())
+                                        ? after(heartbeat)
+                                                .thenComposeAsync(due -> survey.get(), executor)
                                         : CompletableFuture.completedFuture(first));
+    }
+
+    private static CompletableFuture<Boolean> after(Duration delay) {
+        return new CompletableFuture<Boolean>()
+                .completeOnTimeout(true, delay.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     /**

@@ -7,7 +7,9 @@ import dev.lockstep.raft.admin.api.ClusterInfo;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 
 class HandoverFilterTest {
@@ -27,10 +29,28 @@ class HandoverFilterTest {
         assertThat(survey(silent)).isSameAs(silent);
     }
 
+    @Test
+    void secondSurveyRunsOnTheGivenExecutor() throws InterruptedException {
+        Iterator<ClusterInfo> next = List.of(LEADERLESS, HEALTHY).iterator();
+        BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
+        CompletableFuture<ClusterInfo> status =
+                HandoverFilter.survey(
+                        () -> CompletableFuture.completedFuture(next.next()),
+                        Duration.ZERO,
+                        tasks::add);
+
+        Runnable second = tasks.take();
+        assertThat(status).isNotDone();
+        second.run();
+        assertThat(status).isCompletedWithValue(HEALTHY);
+    }
+
     private static ClusterInfo survey(ClusterInfo... results) {
         Iterator<ClusterInfo> next = List.of(results).iterator();
         return HandoverFilter.survey(
-                        () -> CompletableFuture.completedFuture(next.next()), Duration.ZERO)
+                        () -> CompletableFuture.completedFuture(next.next()),
+                        Duration.ZERO,
+                        Runnable::run)
                 .join();
     }
 
