@@ -200,8 +200,7 @@ final class TestThread {
      * CompletableFuture.allOf(...).join()}, would block forever.
      */
     private void scheduleWatchdog() {
-        CompletableFuture.delayedExecutor(watchdogMillis, TimeUnit.MILLISECONDS)
-                .execute(this::checkBlocked);
+        DelayedThread.start("testkit-watchdog", watchdogMillis, this::checkBlocked);
     }
 
     void checkBlocked() {
