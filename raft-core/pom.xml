@@ -64,6 +64,7 @@
                             <includes>
                                 <include>**/EmptyBackup.class</include>
                                 <include>**/Fsyncs.class</include>
+                                <include>**/InstalledJdks.class</include>
                                 <include>**/LoggedLines*.class</include>
                                 <include>**/MemoryNetwork*.class</include>
                             </includes>

@@ -16,6 +16,13 @@ module dev.lockstep.raft.core {
     exports dev.lockstep.raft.spi;
     exports dev.lockstep.raft.applied to
             dev.lockstep.raft.storage.tools;
+    exports dev.lockstep.raft.concurrent to
+            dev.lockstep.raft.admin,
+            dev.lockstep.raft.client,
+            dev.lockstep.raft.coordination,
+            dev.lockstep.raft.rocksdb,
+            dev.lockstep.raft.shards,
+            dev.lockstep.raft.storage;
     exports dev.lockstep.raft.core to
             dev.lockstep.raft.testkit;
     exports dev.lockstep.raft.core.event to
@@ -50,6 +57,8 @@ module dev.lockstep.raft.core {
             dev.lockstep.raft.rocksdb,
             dev.lockstep.raft.storage.tools,
             dev.lockstep.raft.testkit;
+    exports dev.lockstep.raft.runtime.session to
+            dev.lockstep.raft.client;
     exports dev.lockstep.raft.runtime.subscription to
             dev.lockstep.raft.coordination,
             dev.lockstep.raft.spring;

@@ -61,10 +61,22 @@ final class ArchitectureRules {
         layers.put("quorum", List.of("model"));
         layers.put("core", List.of("quorum", "message", "model"));
         layers.put("applied", List.of("model"));
-        layers.put("spi", List.of("message", "model"));
-        layers.put("runtime", List.of("core", "applied", "spi", "quorum", "message", "model"));
+        layers.put("concurrent", List.of());
+        layers.put("spi", List.of("concurrent", "message", "model"));
         layers.put(
-                "node", List.of("runtime", "core", "applied", "spi", "quorum", "message", "model"));
+                "runtime",
+                List.of("core", "applied", "spi", "concurrent", "quorum", "message", "model"));
+        layers.put(
+                "node",
+                List.of(
+                        "runtime",
+                        "core",
+                        "applied",
+                        "spi",
+                        "concurrent",
+                        "quorum",
+                        "message",
+                        "model"));
         layers.put("backup", List.of("node", "runtime", "spi", "model"));
         return layers;
     }

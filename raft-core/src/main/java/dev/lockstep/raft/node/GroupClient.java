@@ -1,5 +1,6 @@
 package dev.lockstep.raft.node;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.EventBatch;
 import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.GroupId;
@@ -171,7 +172,7 @@ public interface GroupClient {
      * @throws IllegalArgumentException if the index is negative and not {@code NOW}
      */
     default CompletableFuture<EventPage> nextEvents(String topicPrefix, long afterIndex) {
-        return CompletableFuture.failedFuture(
+        return ManagedFuture.failed(
                 new NotDone(
                         NotDone.Reason.REFUSED,
                         getClass().getName()

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.node;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.MembershipChange;
@@ -91,7 +92,7 @@ public final class ManagedGroups {
             String group, Function<OperatorHandle, CompletableFuture<T>> request) {
         GroupHandle handle = host.runtime.groups().group(GroupId.of(group));
         return handle == null
-                ? CompletableFuture.failedFuture(
+                ? ManagedFuture.failed(
                         new NotDone(NotDone.Reason.CLOSED, "group " + group + " is not open"))
                 : host.call(() -> request.apply(handle.operator()));
     }

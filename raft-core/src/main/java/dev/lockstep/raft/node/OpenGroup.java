@@ -1,5 +1,6 @@
 package dev.lockstep.raft.node;
 
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.GroupId;
@@ -209,12 +210,13 @@ final class OpenGroup implements RaftGroup, CallTimer {
 
     @Override
     public void addListener(RaftListener listener) {
-        failStop.run(() -> handle.lifecycle().listeners().add(listener));
+        failStop.run(
+                () -> PlatformThread.await(() -> handle.lifecycle().listeners().add(listener)));
     }
 
     @Override
     public void removeListener(RaftListener listener) {
-        handle.lifecycle().listeners().remove(listener);
+        PlatformThread.await(() -> handle.lifecycle().listeners().remove(listener));
     }
 
     @Override
@@ -287,12 +289,12 @@ final class OpenGroup implements RaftGroup, CallTimer {
 
     @Override
     public CompletableFuture<Void> stopped() {
-        return failStop.call(() -> handle.stopped());
+        return failStop.call(() -> PlatformThread.call(handle::stopped));
     }
 
     @Override
     public void close() {
-        failStop.run(handle::close);
+        failStop.run(() -> PlatformThread.await(handle::close));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.node;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.EventBatch;
 import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.NotDone;
@@ -34,7 +35,7 @@ final class PagedSubscription implements Subscription {
     private final Executor executor;
     private final Consumer<EventBatch> subscriber;
     private final StandingTask open;
-    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final CompletableFuture<Void> ended = new ManagedFuture<>();
 
     /** Turns recursion into a loop when pages are ready and the executor runs tasks inline. */
     private final AtomicInteger requests = new AtomicInteger();

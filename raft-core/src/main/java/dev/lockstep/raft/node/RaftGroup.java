@@ -1,5 +1,6 @@
 package dev.lockstep.raft.node;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.MembershipChange;
@@ -264,7 +265,7 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      * @since 0.9
      */
     default CompletableFuture<NodeId> ensureLeader(NodeId target) {
-        return CompletableFuture.failedFuture(
+        return ManagedFuture.failed(
                 new NotDone(
                         NotDone.Reason.REFUSED,
                         getClass().getName() + " does not support ensureLeader"));
@@ -403,7 +404,7 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      *     closes or halts
      */
     default CompletableFuture<Backup> backup() {
-        return CompletableFuture.failedFuture(
+        return ManagedFuture.failed(
                 new NotDone(
                         NotDone.Reason.REFUSED,
                         getClass().getName() + " does not support backups"));

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.node;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Overloaded;
@@ -84,7 +85,7 @@ final class SessionRenewal {
         RaftSession usable;
         synchronized (this) {
             if (closed || waitingBytes >= MAX_WAITING_BYTES) {
-                return CompletableFuture.failedFuture(refusalOfNew());
+                return ManagedFuture.failed(refusalOfNew());
             }
             long order = ++lastOrder;
             if (session == null && !isOpening) {
@@ -182,7 +183,7 @@ final class SessionRenewal {
         try {
             return group.openSession();
         } catch (RuntimeException e) { // from an application's wrapper
-            return CompletableFuture.failedFuture(e);
+            return ManagedFuture.failed(e);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime;
 
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.HostFinding.Severity;
@@ -264,7 +265,7 @@ public final class HostFindings {
                                                 "LOOP_STALLED",
                                                 loop.toString(),
                                                 List.of())));
-        all.addAll(refusals.findings());
+        all.addAll(PlatformThread.call(refusals::findings));
         all.addAll(ResourceChecks.logShares(inspector.groupsAtLogLimit()));
         run("disk", volumes::run, all);
         run("disk", stores::run, all);

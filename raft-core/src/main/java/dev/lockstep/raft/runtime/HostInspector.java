@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime;
 
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogRoom;
@@ -139,7 +140,7 @@ public final class HostInspector {
     }
 
     public List<RecentError> lastErrors() {
-        return errors.list();
+        return PlatformThread.call(errors::list);
     }
 
     /**

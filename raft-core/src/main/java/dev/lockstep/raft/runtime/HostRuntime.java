@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.LeaderBalance;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.RaftOptions;
@@ -495,7 +496,7 @@ public final class HostRuntime {
     /** Transfers the leaderships that exceed this host's even share. */
     public CompletableFuture<LeaderBalance> balanceLeaders() {
         return shutdown != null
-                ? CompletableFuture.failedFuture(
+                ? ManagedFuture.failed(
                         new NotDone(
                                 NotDone.Reason.CLOSED,
                                 "this host is closed and no longer leads any group"))

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.spi;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.Overloaded;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -67,7 +68,7 @@ public final class ResultAccount implements AutoCloseable {
      * account is checked first, because a fast query can run before its future is returned.
      */
     public <T> CompletableFuture<T> read(Supplier<CompletableFuture<T>> start) {
-        return hasRoom(bytes()) ? watch(start.get()) : CompletableFuture.failedFuture(refusal());
+        return hasRoom(bytes()) ? watch(start.get()) : ManagedFuture.failed(refusal());
     }
 
     /** Returns the failure of a request whose receiver has no room. */

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.spi;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -53,12 +54,13 @@ public interface Workers {
      */
     default boolean await(CompletableFuture<?> future, Duration timeout) {
         long deadlineNanos = Clock.SYSTEM.nanoTime() + timeout.toNanos();
+        CompletableFuture<?> managed = ManagedFuture.of(future);
         boolean interrupted = false;
         try {
             while (true) {
                 try {
                     Object unused =
-                            future.get(
+                            managed.get(
                                     deadlineNanos - Clock.SYSTEM.nanoTime(), TimeUnit.NANOSECONDS);
                     return true;
                 } catch (ExecutionException e) {

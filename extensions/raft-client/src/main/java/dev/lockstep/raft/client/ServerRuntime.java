@@ -2,6 +2,7 @@ package dev.lockstep.raft.client;
 
 import dev.lockstep.raft.client.wire.HeapAllocator;
 import dev.lockstep.raft.client.wire.NetworkLoop;
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
@@ -63,7 +64,7 @@ final class ServerRuntime {
     private final Map<String, ClientQuota> quotas = new HashMap<>();
     private final LogThrottle warnings = new LogThrottle();
     private final AtomicBoolean closing = new AtomicBoolean();
-    private final CompletableFuture<Boolean> drained = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> drained = new ManagedFuture<>();
     private volatile @Nullable Channel listener;
     private volatile ClientUsage usage;
 

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.coordination;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.coordination.client.Connection;
 import dev.lockstep.raft.coordination.inspect.AtomicLongInfo;
 import dev.lockstep.raft.coordination.inspect.LatchInfo;
@@ -290,7 +291,7 @@ public final class Inspector {
     private static <T> CompletableFuture<Page<T>> deleteAll(
             Page<T> page, Function<T, CompletableFuture<Boolean>> delete) {
         List<CompletableFuture<Boolean>> calls = page.items().stream().map(delete).toList();
-        CompletableFuture<Page<T>> result = new CompletableFuture<>();
+        CompletableFuture<Page<T>> result = new ManagedFuture<>();
         Connection.when(
                 CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new)),
                 done -> result.complete(page),
@@ -317,7 +318,7 @@ public final class Inspector {
     }
 
     private <T> CompletableFuture<T> read(Payload query, Function<Payload, T> decode) {
-        CompletableFuture<T> result = new CompletableFuture<>();
+        CompletableFuture<T> result = new ManagedFuture<>();
         Connection.when(
                 group.read(query).thenApply(decode),
                 result::complete,

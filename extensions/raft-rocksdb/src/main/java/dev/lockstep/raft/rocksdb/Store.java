@@ -1,5 +1,6 @@
 package dev.lockstep.raft.rocksdb;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.PreparedQuery;
@@ -251,7 +252,7 @@ final class Store {
             last.saveSamples();
         }
         closeDatabases();
-        deletions.join();
+        ManagedFuture.of(deletions).join();
     }
 
     private void closeDatabases() {

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.shards;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.NodeId;
@@ -55,7 +56,7 @@ final class Controller implements GroupManager {
     private final ReadinessExemptions exemptions;
     private final boolean startedWithShards;
     private final long startedNanos;
-    private final CompletableFuture<Void> ready = new CompletableFuture<>();
+    private final CompletableFuture<Void> ready = new ManagedFuture<>();
     private final Queue<CompletableFuture<ShardStatus>> settling = new ConcurrentLinkedQueue<>();
 
     /** Null until all fields are set, because the host knows its manager earlier. */
@@ -285,7 +286,7 @@ final class Controller implements GroupManager {
     }
 
     CompletableFuture<ShardStatus> awaitSettled() {
-        CompletableFuture<ShardStatus> waiter = new CompletableFuture<>();
+        CompletableFuture<ShardStatus> waiter = new ManagedFuture<>();
         settling.add(waiter);
         if (stopped) {
             stop();

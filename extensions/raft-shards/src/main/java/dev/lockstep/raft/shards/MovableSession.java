@@ -1,5 +1,6 @@
 package dev.lockstep.raft.shards;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
@@ -76,7 +77,7 @@ final class MovableSession implements RaftSession {
                 moved |= !current.equals(client);
                 client = current;
             } catch (NotDone e) {
-                return CompletableFuture.failedFuture(e);
+                return ManagedFuture.failed(e);
             }
         }
         CompletableFuture<Payload> sent =

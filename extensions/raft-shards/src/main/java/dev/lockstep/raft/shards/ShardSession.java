@@ -1,5 +1,6 @@
 package dev.lockstep.raft.shards;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.SessionExpired;
@@ -71,7 +72,7 @@ public final class ShardSession<C, R> implements AutoCloseable {
 
         synchronized CompletableFuture<R> propose(C command) {
             if (closed) {
-                return CompletableFuture.failedFuture(
+                return ManagedFuture.failed(
                         new NotDone(NotDone.Reason.CLOSED, "this session is closed"));
             }
             if (last == null || hasEnded(last)) {

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.admin;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.RaftException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +17,7 @@ public record Waiter<T>(CompletableFuture<T> future, Executor executor) {
     public static final int MAX_WAITERS = 10_000;
 
     public Waiter(Executor executor) {
-        this(new CompletableFuture<>(), executor);
+        this(new ManagedFuture<>(), executor);
     }
 
     /** Removes completed and cancelled waiters whenever the list's size is a power of two. */

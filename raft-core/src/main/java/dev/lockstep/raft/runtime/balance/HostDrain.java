@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.balance;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LeaderBalance;
 import dev.lockstep.raft.model.NodeId;
@@ -61,7 +62,7 @@ public final class HostDrain {
     /** Starts or ends the drain, and completes when leadership has stopped moving away. */
     public synchronized CompletableFuture<LeaderBalance> set(boolean draining) {
         if (closed) {
-            return CompletableFuture.failedFuture(hostClosed());
+            return ManagedFuture.failed(hostClosed());
         }
         loops.forEach(loop -> loop.draining(draining));
         Round round = new Round();

@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.group;
 
 import dev.lockstep.raft.applied.AppliedState;
 import dev.lockstep.raft.applied.SessionCommandFormat;
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
@@ -198,7 +199,7 @@ public final class GroupHandle implements SessionGroup {
             refusal = context.counted(refusalOfProposal(EntryKind.COMMAND, command));
         }
         if (refusal != null) {
-            return CompletableFuture.failedFuture(refusal);
+            return ManagedFuture.failed(refusal);
         }
         ProposalCall<T> call = newCall(mapper);
         CompletableFuture<T> future = call.future();
@@ -301,7 +302,7 @@ public final class GroupHandle implements SessionGroup {
     @Override
     public CompletableFuture<Stamped> inspect(Function<AppliedState, Payload> part) {
         if (machineType() == WitnessStateMachine.class) {
-            return CompletableFuture.failedFuture(
+            return ManagedFuture.failed(
                     new NotDone(NotDone.Reason.WITNESS, "a witness has no state"));
         }
         return read(null, part, ReadLevel.LINEARIZABLE, Stamped::new);
@@ -327,7 +328,7 @@ public final class GroupHandle implements SessionGroup {
             refusal = admission.admit(AdmissionControl.Kind.READ, weightOf(counted));
         }
         if (refusal != null) {
-            return CompletableFuture.failedFuture(refusal);
+            return ManagedFuture.failed(refusal);
         }
         long now = context.clock().nanoTime();
         PendingRead<T> read =
@@ -350,11 +351,11 @@ public final class GroupHandle implements SessionGroup {
     public CompletableFuture<Long> awaitReady() {
         NotDone refusal = context.refusal();
         if (refusal != null) {
-            return CompletableFuture.failedFuture(refusal);
+            return ManagedFuture.failed(refusal);
         }
         Overloaded overloaded = admission.refusalOfBarrier();
         if (overloaded != null) {
-            return CompletableFuture.failedFuture(overloaded);
+            return ManagedFuture.failed(overloaded);
         }
         long now = context.clock().nanoTime();
         PendingRead<Long> barrier =
@@ -383,7 +384,7 @@ public final class GroupHandle implements SessionGroup {
         }
         NotDone refusal = context.refusal();
         if (refusal != null) {
-            return CompletableFuture.failedFuture(refusal);
+            return ManagedFuture.failed(refusal);
         }
         return afterIndex == EventPage.NOW
                 ? events.at(() -> read(null, ReadLevel.LINEARIZABLE, (index, response) -> index))

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.group;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.MembershipChange;
@@ -235,11 +236,11 @@ public final class OperatorHandle {
             PendingCall<T> call, boolean hasDeadline, BiConsumer<Replica, Waiter<T>> request) {
         NotDone refusal = group.refusal();
         if (refusal != null) {
-            return CompletableFuture.failedFuture(refusal);
+            return ManagedFuture.failed(refusal);
         }
         if (waiters.incrementAndGet() > Waiter.MAX_WAITERS) {
             waiters.decrementAndGet();
-            return CompletableFuture.failedFuture(tooManyWait());
+            return ManagedFuture.failed(tooManyWait());
         }
         Waiter<T> waiter = new Waiter<>(call.future(), call::deliver);
         CompletableFuture<T> unusedEnd =

@@ -7,21 +7,22 @@ import dev.lockstep.raft.runtime.replica.Replica;
 import dev.lockstep.raft.runtime.turn.CoreLoop;
 import dev.lockstep.raft.runtime.turn.GroupTurn;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the proposals that callers make between two turns of a group, so that they reach the
- * core loop as one task. Thread-safe.
+ * core loop as one task. Thread-safe and lock-free.
  */
 final class ProposalInbox extends GroupTurn.Task {
     private final CoreLoop loop;
     private final GroupLifecycle lifecycle;
     private final AdmissionControl admission;
 
-    /** Null unless a task is posted. Guarded by this. */
-    private @Nullable List<Proposal> batch;
+    /** The latest proposal, which links to the earlier ones. Null unless a task is posted. */
+    private final AtomicReference<@Nullable Proposal> latest = new AtomicReference<>();
 
     ProposalInbox(GroupTurn turn, GroupLifecycle lifecycle, AdmissionControl admission) {
         super(turn);
@@ -32,22 +33,22 @@ final class ProposalInbox extends GroupTurn.Task {
 
     /** Adds a proposal that admission has accepted. */
     void add(Proposal proposal) {
-        if (startsBatch(proposal)) {
+        Proposal earlier;
+        do {
+            earlier = latest.get();
+            proposal.earlierInInbox = earlier;
+        } while (!latest.compareAndSet(earlier, proposal));
+        if (earlier == null) {
             loop.post(this);
         }
     }
 
-    private synchronized boolean startsBatch(Proposal proposal) {
-        if (batch == null) {
-            batch = new ArrayList<>();
+    private List<Proposal> take() {
+        List<Proposal> taken = new ArrayList<>();
+        for (Proposal next = latest.getAndSet(null); next != null; next = next.earlierInInbox) {
+            taken.add(next);
         }
-        batch.add(proposal);
-        return batch.size() == 1;
-    }
-
-    private synchronized List<Proposal> take() {
-        List<Proposal> taken = Objects.requireNonNull(batch);
-        batch = null;
+        Collections.reverse(taken);
         return taken;
     }
 
@@ -77,6 +78,7 @@ final class ProposalInbox extends GroupTurn.Task {
 
     private void start(List<Proposal> taken, Replica open) {
         for (Proposal proposal : taken) {
+            proposal.earlierInInbox = null;
             admission.taken(proposal.weightBytes());
             open.proposals().propose(proposal);
         }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.log;
 
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.spi.FairShare;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
@@ -92,7 +93,7 @@ public final class GroupAccount {
         if (allows(heldBytes, moreBytes)) {
             return true;
         }
-        Charge current = openCharge();
+        Charge current = PlatformThread.call(this::openCharge);
         long least = Math.min(current.shortAtBytes, heldBytes);
         current.shortAtBytes = least;
         return heldBytes + moreBytes <= least + budget.limitBytes() / ESSENTIAL_DIVISOR

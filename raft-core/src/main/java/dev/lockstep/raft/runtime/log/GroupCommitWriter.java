@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.log;
 
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.core.event.PersistToken;
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Entry;
@@ -261,7 +262,7 @@ public final class GroupCommitWriter {
 
     /** Returns the durations of the latest syncs, or null before the first. Thread-safe. */
     public SyncHistory.@Nullable Summary syncs() {
-        return syncs.summary(clock.nanoTime());
+        return PlatformThread.call(() -> syncs.summary(clock.nanoTime()));
     }
 
     /** Returns the fault that stopped the writer, or null. Thread-safe. */

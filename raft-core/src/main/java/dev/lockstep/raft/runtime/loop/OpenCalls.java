@@ -1,15 +1,16 @@
 package dev.lockstep.raft.runtime.loop;
 
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Lists a host's unfinished calls, so that they can be failed even if an error has dropped them
  * from every queue. Finishing a call does not touch the list: callers remove finished calls in
- * batches, each from the stripe of its own thread. Thread-safe.
+ * batches, each from the stripe of its own thread. Thread-safe and lock-free.
  */
 public final class OpenCalls {
     private static final int STRIPES = 16;
@@ -37,34 +38,29 @@ public final class OpenCalls {
     }
 
     private static final class Stripe {
-        private final ArrayList<Call> calls = new ArrayList<>();
-        private int sweepSize = MIN_SWEEP_SIZE;
+        /** Linked in advance, because a sweep must not allocate. */
+        @SuppressWarnings("UnnecessaryLambda")
+        private static final Predicate<Call> IS_FINISHED = Call::isFinished;
 
-        synchronized void add(Call call) {
-            if (calls.size() >= sweepSize) {
+        private final Queue<Call> calls = new ConcurrentLinkedQueue<>();
+
+        /** Not synchronized, because a race only moves a sweep. */
+        private int addsUntilSweep = MIN_SWEEP_SIZE;
+
+        void add(Call call) {
+            if (--addsUntilSweep < 0) {
+                addsUntilSweep = Integer.MAX_VALUE; // the other callers need not sweep too
                 sweep();
             }
             calls.add(call);
         }
 
-        /** Allocates nothing, and loses no call if an error interrupts it. */
-        synchronized int sweep() {
-            int kept = 0;
-            for (int i = 0; i < calls.size(); i++) {
-                Call call = calls.get(i);
-                if (!call.isFinished()) {
-                    calls.set(kept++, call);
-                }
-            }
-            while (calls.size() > kept) {
-                calls.remove(calls.size() - 1);
-            }
-            sweepSize = Math.max(MIN_SWEEP_SIZE, 2 * kept);
+        /** Loses no call if an error interrupts it. */
+        int sweep() {
+            calls.removeIf(IS_FINISHED);
+            int kept = calls.size();
+            addsUntilSweep = Math.max(MIN_SWEEP_SIZE, kept);
             return kept;
-        }
-
-        synchronized List<Call> copy() {
-            return new ArrayList<>(calls);
         }
     }
 
@@ -112,7 +108,7 @@ public final class OpenCalls {
         try {
             for (Stripe stripe : stripes) {
                 stripe.sweep();
-                for (Call call : stripe.copy()) {
+                for (Call call : stripe.calls) {
                     call.abort(cause);
                 }
                 stripe.sweep();

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.loop;
 
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.Workers;
@@ -19,11 +20,8 @@ public final class Threads implements Workers {
         return new ThreadLoop(nameOf(name, node));
     }
 
-    /** Starts a daemon that has the caller's context class loader but none of its thread locals. */
     public static Thread startDaemon(String name, Runnable task) {
-        Thread thread = new Thread(null, task, name, 0, false);
-        thread.setContextClassLoader(Thread.currentThread().getContextClassLoader());
-        thread.setDaemon(true);
+        Thread thread = PlatformThread.newDaemon(name, task);
         thread.start();
         return thread;
     }

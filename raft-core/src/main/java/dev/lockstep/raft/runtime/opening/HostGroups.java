@@ -1,5 +1,7 @@
 package dev.lockstep.raft.runtime.opening;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.core.state.FounderSource;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.MembershipChange;
@@ -260,13 +262,25 @@ public final class HostGroups {
             FounderSource source,
             StateMachine machine,
             boolean managed) {
+        RaftOptions groupOptions = options.of(group);
+        CommandSchema schema = machine.commandSchema();
+        return PlatformThread.call(
+                () -> start(group, founders, source, machine, managed, groupOptions, schema));
+    }
+
+    private GroupHandle start(
+            GroupId group,
+            List<NodeId> founders,
+            FounderSource source,
+            StateMachine machine,
+            boolean managed,
+            RaftOptions groupOptions,
+            @Nullable CommandSchema schema) {
         List<NodeId> voters =
                 shared(
                         managed || founders.isEmpty()
                                 ? founders
                                 : options.initialVoters(group, founders));
-        RaftOptions groupOptions = options.of(group);
-        CommandSchema schema = machine.commandSchema();
         String description = schema == null ? "" : schema.description();
         long codeHash = schema == null ? 0 : schema.codeHash();
         StoreMetrics storeMetrics =
@@ -398,7 +412,7 @@ public final class HostGroups {
             closing = group(group);
             NotDone refusal = refusalToRemove(group, closing);
             if (refusal != null) {
-                return CompletableFuture.failedFuture(refusal);
+                return ManagedFuture.failed(refusal);
             }
             removal =
                     new GroupRemoval(
@@ -443,11 +457,10 @@ public final class HostGroups {
         synchronized (this) {
             handle = group(group);
             if (closed || handle == null) {
-                return CompletableFuture.failedFuture(
-                        ReplicaReset.refused(group, "it is not open"));
+                return ManagedFuture.failed(ReplicaReset.refused(group, "it is not open"));
             }
             if (!resetting.add(handle)) {
-                return CompletableFuture.failedFuture(
+                return ManagedFuture.failed(
                         ReplicaReset.refused(group, "another reset is in progress"));
             }
             assignment = placement.assign(group);

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.opening;
 
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.RaftOptions;
@@ -124,9 +125,12 @@ public final class OptionChanger {
 
     /** A group that opens meanwhile waits for this lock, and then takes the new options. */
     private Plan locked(Function<List<GroupHandle>, Plan> action) {
-        synchronized (options) {
-            return action.apply(List.copyOf(groups));
-        }
+        return PlatformThread.call(
+                () -> {
+                    synchronized (options) {
+                        return action.apply(List.copyOf(groups));
+                    }
+                });
     }
 
     private Plan plan(

@@ -53,6 +53,9 @@ public final class Proposal {
     long appendedTerm;
     long appendedIndex;
 
+    /** The link of the group's inbox, which the caller's thread sets. */
+    public @Nullable Proposal earlierInInbox;
+
     // The links of ProposalQueue.
     @Nullable ProposalQueue queue;
     @Nullable Proposal previous;

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.request;
 
+import dev.lockstep.raft.runtime.loop.Threads;
 import dev.lockstep.raft.spi.Clock;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -23,7 +24,7 @@ public interface CallTimer {
                                     .thenAccept(
                                             isDue -> {
                                                 if (isDue) {
-                                                    due.defaultExecutor().execute(task);
+                                                    Threads.startDaemon("lockstep-timeout", task);
                                                 }
                                             });
                     return () -> due.complete(false);

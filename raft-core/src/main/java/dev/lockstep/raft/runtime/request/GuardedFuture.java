@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.request;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
 import dev.lockstep.raft.spi.Abandonable;
 import dev.lockstep.raft.spi.Clock;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A host thread waits in short slices, because the call's route can change during the wait. This
  * keeps signalling off the path of ordinary calls. Other threads wait as usual.
  */
-public final class GuardedFuture<T> extends CompletableFuture<T>
+public final class GuardedFuture<T> extends ManagedFuture<T>
         implements Abandonable, ResultAccount.Watchable {
     private static final long RECHECK_NANOS = 2_000_000;
 

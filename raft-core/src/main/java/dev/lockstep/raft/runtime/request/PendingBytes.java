@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.request;
 
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.runtime.log.GroupAccount;
 import dev.lockstep.raft.spi.FairShare;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
@@ -66,7 +67,8 @@ public final class PendingBytes {
         if (account != null
                 && GroupAccount.wholeUnits(heapBytes(before))
                         != GroupAccount.wholeUnits(heapBytes(before + change))) {
-            charge(account);
+            GroupAccount to = account;
+            PlatformThread.run(() -> charge(to));
         }
         return weight(before);
     }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.request;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.spi.AccessPolicy;
@@ -51,7 +52,7 @@ public final class RestrictedCall {
                         result.whenComplete((value, failure) -> ended.accept(release, failure));
             }
         }
-        return call.overloaded == null ? result : CompletableFuture.failedFuture(call.overloaded);
+        return call.overloaded == null ? result : ManagedFuture.failed(call.overloaded);
     }
 
     /**

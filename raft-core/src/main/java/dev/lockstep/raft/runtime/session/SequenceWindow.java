@@ -1,61 +1,51 @@
 package dev.lockstep.raft.runtime.session;
 
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicLong;
+
 /**
- * Issues consecutive sequence numbers from 1, and tracks which are still in flight. It takes one
- * bit for each number from the lowest in flight to the last. Not thread-safe.
+ * Issues consecutive sequence numbers from 1, and tracks which are still in flight. Thread-safe and
+ * lock-free.
  */
 public final class SequenceWindow {
-    /** A ring with a bit set for each number in flight. Its length is a power of two. */
-    private long[] words = new long[1];
+    private final AtomicLong lowest = new AtomicLong(1);
+    private final AtomicLong last = new AtomicLong();
 
-    private long lowest = 1;
-    private long last;
+    /** The numbers that were removed while a lower one was in flight. */
+    private final Set<Long> removed = new ConcurrentSkipListSet<>();
 
     public boolean isEmpty() {
-        return lowest > last;
+        return lowest() > last.get();
     }
 
     /** Returns the lowest number in flight, or the next number if there is none. */
     public long lowest() {
-        return lowest;
+        return lowest.get();
     }
 
-    /** Returns the last number issued. */
-    public long last() {
-        return last;
-    }
-
-    /** Issues the next number. */
-    public long next() {
-        if (last + 1 - lowest == (long) words.length * Long.SIZE) {
-            long[] larger = new long[2 * words.length];
-            for (long sequence = lowest; sequence <= last; sequence++) {
-                larger[slot(larger, sequence)] |= bit(sequence);
+    /** Issues the next number, or returns 0 if the window would then span more than the limit. */
+    public long next(long limit) {
+        long previous;
+        do {
+            previous = last.get();
+            if (previous + 1 - lowest() >= limit) {
+                return 0;
             }
-            words = larger;
-        }
-        last++;
-        words[slot(words, last)] |= 1L << last;
-        return last;
+        } while (!last.compareAndSet(previous, previous + 1));
+        return previous + 1;
     }
 
-    /** Removes a number, and returns whether it was in flight. */
+    /** Removes a number that was issued, and returns false if it has been removed before. */
     public boolean remove(long sequence) {
-        if (sequence < lowest || sequence > last || bit(sequence) == 0) {
+        if (!lowest.compareAndSet(sequence, sequence + 1)
+                && (sequence < lowest() || !removed.add(sequence))) {
             return false;
         }
-        words[slot(words, sequence)] &= ~(1L << sequence);
-        while (lowest <= last && bit(lowest) == 0) {
-            lowest++;
+        for (long next = lowest(); removed.contains(next); next = lowest()) {
+            lowest.compareAndSet(next, next + 1);
+            removed.remove(next);
         }
         return true;
-    }
-
-    private long bit(long sequence) {
-        return words[slot(words, sequence)] & (1L << sequence);
-    }
-
-    private static int slot(long[] ring, long sequence) {
-        return (int) (sequence >>> 6) & (ring.length - 1);
     }
 }

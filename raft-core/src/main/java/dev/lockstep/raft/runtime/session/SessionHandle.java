@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.session;
 
 import dev.lockstep.raft.applied.SessionChange;
 import dev.lockstep.raft.applied.SessionCommandFormat;
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
@@ -17,6 +18,7 @@ import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.ResultRelease;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -25,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The client side of a session (§6.3). Numbers commands, reports which results may be discarded,
- * and sends keep-alives while idle. Thread-safe.
+ * and sends keep-alives while idle. Thread-safe and lock-free.
  */
 public final class SessionHandle {
     /** The number of keep-alive intervals per session timeout. */
@@ -36,17 +38,13 @@ public final class SessionHandle {
     private final SessionGroup group;
     private final SessionId id;
 
-    /**
-     * The sequence numbers in flight. This and the following fields are guarded by {@code this}.
-     */
     private final SequenceWindow inFlight = new SequenceWindow();
-
     private final ResultRelease release = new ResultRelease();
-    private boolean releaseScheduled;
-
-    private boolean used = true;
-    private @Nullable NotDone permanentRefusal;
-    private boolean closing;
+    private final AtomicBoolean releaseScheduled = new AtomicBoolean();
+    private final AtomicBoolean closeProposed = new AtomicBoolean();
+    private volatile boolean used = true;
+    private volatile boolean expired;
+    private volatile boolean closing;
 
     /** Confined to the core loop. */
     private EventLoop.@Nullable Cancellation keepAliveTimer;
@@ -102,18 +100,19 @@ public final class SessionHandle {
 
     public CompletableFuture<Payload> propose(Payload command) {
         Objects.requireNonNull(command, "command");
-        long sequence;
-        long lowest;
-        synchronized (this) {
-            NotDone refusal = refusal();
-            if (refusal != null) {
-                return CompletableFuture.failedFuture(refusal);
-            }
-            if (inFlight.isEmpty()) {
-                release.reported();
-            }
-            sequence = inFlight.next();
-            lowest = inFlight.lowest();
+        int limit = group.context().options().maxSessionAnswers();
+        long sequence = inFlight.next(limit);
+        if (sequence == 0) {
+            return ManagedFuture.failed(Objects.requireNonNullElse(refusal(), full(limit)));
+        }
+        NotDone ended = refusal(); // only now, because closing waits for the numbers in flight
+        if (ended != null) {
+            ended(sequence, null, false);
+            return ManagedFuture.failed(ended);
+        }
+        long lowest = inFlight.lowest();
+        if (lowest == sequence) {
+            release.reported();
         }
         try {
             NumberedCall call = new NumberedCall(sequence);
@@ -136,28 +135,33 @@ public final class SessionHandle {
     }
 
     private @Nullable NotDone refusal() {
-        if (permanentRefusal != null) {
-            return permanentRefusal;
+        if (closing) {
+            return new NotDone(
+                    NotDone.Reason.CLOSED,
+                    "session " + id + " was closed by its client; nothing was done");
+        }
+        if (expired) {
+            return new NotDone(
+                    NotDone.Reason.SESSION_EXPIRED,
+                    "session " + id + " has expired; nothing was done. Open another one");
         }
         HostFailure failure = failStop().failure();
-        if (failure != null) {
-            return failure.notDone();
-        }
-        int limit = group.context().options().maxSessionAnswers();
-        if (!inFlight.isEmpty() && inFlight.last() + 1 - inFlight.lowest() >= limit) {
-            return new NotDone(
-                    NotDone.Reason.SESSION_FULL,
-                    "session "
-                            + id
-                            + " is waiting for the result of command "
-                            + inFlight.lowest()
-                            + " and has since proposed up to "
-                            + inFlight.last()
-                            + " (max-session-answers is "
-                            + limit
-                            + "); nothing was done, try again when that command has completed");
-        }
-        return null;
+        return failure == null ? null : failure.notDone();
+    }
+
+    private NotDone full(int limit) {
+        long lowest = inFlight.lowest();
+        return new NotDone(
+                NotDone.Reason.SESSION_FULL,
+                "session "
+                        + id
+                        + " is waiting for the result of command "
+                        + lowest
+                        + " and has since proposed up to "
+                        + (lowest + limit - 1)
+                        + " (max-session-answers is "
+                        + limit
+                        + "); nothing was done, try again when that command has completed");
     }
 
     /** Releases a command's sequence number, and then passes on its outcome. */
@@ -188,37 +192,28 @@ public final class SessionHandle {
         }
     }
 
-    private void ended(long sequence, @Nullable Payload result, boolean expired) {
-        boolean last;
-        boolean releaseNow;
-        boolean releaseSoon;
-        synchronized (this) {
-            if (!inFlight.remove(sequence)) {
-                return; // more than one attempt got a result
-            }
-            if (result != null) {
-                used = true;
-                release.received(result.size());
-            }
-            if (expired && permanentRefusal == null) {
-                permanentRefusal = expired();
-            }
-            last = closing && inFlight.isEmpty();
-            releaseNow = hasResultsToRelease() && release.isDueNow();
-            releaseSoon = hasResultsToRelease() && !releaseNow && !releaseScheduled;
-            releaseScheduled |= releaseSoon;
+    private void ended(long sequence, @Nullable Payload result, boolean hasExpired) {
+        if (hasExpired) {
+            expired = true;
         }
-        if (last) {
-            proposeClose();
-        } else if (releaseNow) {
+        if (!inFlight.remove(sequence)) {
+            return; // more than one attempt got a result
+        }
+        if (result != null) {
+            used = true;
+            release.received(result.size());
+        }
+        if (closing) {
+            closeIfDrained();
+        } else if (release.isDueNow()) {
             releaseResults();
-        } else if (releaseSoon) {
+        } else if (hasResultsToRelease() && !releaseScheduled.getAndSet(true)) {
             group.context().coreLoop().post(this::releaseResultsLater);
         }
     }
 
     private boolean hasResultsToRelease() {
-        return permanentRefusal == null && inFlight.isEmpty() && release.isDueSoon();
+        return !closing && !expired && inFlight.isEmpty() && release.isDueSoon();
     }
 
     private void releaseResultsLater() {
@@ -227,27 +222,16 @@ public final class SessionHandle {
                 .after(
                         ResultRelease.DELAY_NANOS,
                         () -> {
-                            synchronized (this) {
-                                releaseScheduled = false;
-                            }
+                            releaseScheduled.set(false);
                             releaseResults();
                         });
     }
 
     private void releaseResults() {
-        synchronized (this) {
-            if (!hasResultsToRelease()) {
-                return;
-            }
+        if (hasResultsToRelease()) {
             release.reported();
+            sendKeepAlive(keepAliveIntervalNanos());
         }
-        sendKeepAlive(keepAliveIntervalNanos());
-    }
-
-    private NotDone expired() {
-        return new NotDone(
-                NotDone.Reason.SESSION_EXPIRED,
-                "session " + id + " has expired; nothing was done. Open another one");
     }
 
     // ---- keep alive ----
@@ -267,14 +251,11 @@ public final class SessionHandle {
     }
 
     private void keepAlive() {
-        boolean idle;
-        synchronized (this) {
-            if (permanentRefusal != null || group.context().refusal() != null) {
-                return;
-            }
-            idle = !used;
-            used = false;
+        if (closing || expired || group.context().refusal() != null) {
+            return;
         }
+        boolean idle = !used;
+        used = false;
         keepAliveLater();
         if (idle) {
             sendKeepAlive(keepAliveIntervalNanos());
@@ -287,7 +268,7 @@ public final class SessionHandle {
 
     private void sendKeepAlive(long timeoutNanos) {
         proposeWithRetry(
-                () -> new SessionChange.KeepAlive(id, lowestUnanswered()),
+                () -> new SessionChange.KeepAlive(id, inFlight.lowest()),
                 timeoutNanos,
                 this::keptAlive);
     }
@@ -320,10 +301,6 @@ public final class SessionHandle {
         group.proposeInSession(EntryKind.SESSION, change.get().encode(), result);
     }
 
-    private synchronized long lowestUnanswered() {
-        return inFlight.lowest();
-    }
-
     private static long pauseNanos(Overloaded full) {
         return Math.max(full.retryAfter().toNanos(), MIN_BACKOFF_NANOS);
     }
@@ -331,13 +308,11 @@ public final class SessionHandle {
     /**
      * Records an expiry. Other failures are ignored, because another keep-alive follows in time.
      */
-    private synchronized void keptAlive(@Nullable Throwable cause) {
-        boolean expired =
-                cause instanceof SessionExpired
-                        || cause instanceof NotDone notDone
-                                && notDone.reason() == NotDone.Reason.SESSION_EXPIRED;
-        if (expired && permanentRefusal == null) {
-            permanentRefusal = expired();
+    private void keptAlive(@Nullable Throwable cause) {
+        if (cause instanceof SessionExpired
+                || (cause instanceof NotDone notDone
+                        && notDone.reason() == NotDone.Reason.SESSION_EXPIRED)) {
+            expired = true;
         }
     }
 
@@ -345,29 +320,20 @@ public final class SessionHandle {
 
     /** Refuses new commands, and closes the session once those in flight have completed. */
     public void close() {
-        boolean now;
-        synchronized (this) {
-            if (closing) {
-                return;
-            }
+        if (!closing) {
             closing = true;
-            permanentRefusal =
-                    new NotDone(
-                            NotDone.Reason.CLOSED,
-                            "session " + id + " was closed by its client; nothing was done");
-            now = inFlight.isEmpty();
-        }
-        group.context().coreLoop().post(this::cancelKeepAlive);
-        if (now) {
-            proposeClose();
+            group.context().coreLoop().post(this::cancelKeepAlive);
+            closeIfDrained();
         }
     }
 
-    /** If this fails, the session expires, because keep-alives have stopped. */
-    private void proposeClose() {
-        proposeWithRetry(
-                () -> new SessionChange.Close(id),
-                group.context().options().sessionTimeout().toNanos(),
-                cause -> {});
+    /** If the proposal fails, the session expires, because keep-alives have stopped. */
+    private void closeIfDrained() {
+        if (inFlight.isEmpty() && !closeProposed.getAndSet(true)) {
+            proposeWithRetry(
+                    () -> new SessionChange.Close(id),
+                    group.context().options().sessionTimeout().toNanos(),
+                    cause -> {});
+        }
     }
 }

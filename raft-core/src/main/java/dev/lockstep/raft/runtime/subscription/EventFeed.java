@@ -1,10 +1,13 @@
 package dev.lockstep.raft.runtime.subscription;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.model.EventBatch;
 import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.EventsCompacted;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.PublishedEvent;
+import dev.lockstep.raft.runtime.request.DirectCalls;
 import dev.lockstep.raft.runtime.request.PendingCall;
 import java.util.List;
 import java.util.concurrent.CancellationException;
@@ -77,14 +80,19 @@ public final class EventFeed {
 
     /** Returns the next page. Cancelling the future unparks the call. */
     public CompletableFuture<EventPage> next(String prefix, long afterIndex) {
+        Supplier<CompletableFuture<EventPage>> poll = () -> poll(prefix, afterIndex);
+        return PlatformThread.call(DirectCalls.isActive() ? () -> DirectCalls.start(poll) : poll);
+    }
+
+    private CompletableFuture<EventPage> poll(String prefix, long afterIndex) {
         try {
             requireServing();
             EventPage page = buffer().read(prefix, afterIndex, appliedIndex);
             return page.batches().isEmpty()
                     ? park(prefix, afterIndex, page.throughIndex())
-                    : CompletableFuture.completedFuture(expectNext(prefix, page));
+                    : ManagedFuture.completed(expectNext(prefix, page));
         } catch (NotDone e) {
-            return CompletableFuture.failedFuture(e);
+            return ManagedFuture.failed(e);
         } finally {
             untrack(prefix, afterIndex);
         }
@@ -107,7 +115,7 @@ public final class EventFeed {
     public CompletableFuture<EventPage> at(Supplier<CompletableFuture<Long>> barrier) {
         NotDone refusal = refusal();
         if (refusal != null) {
-            return CompletableFuture.failedFuture(refusal);
+            return ManagedFuture.failed(refusal);
         }
         PendingCall<EventPage> call = newCall();
         call.needsQuorum();
@@ -115,19 +123,23 @@ public final class EventFeed {
                 barrier.get()
                         .whenComplete(
                                 (index, error) -> {
-                                    Throwable cause;
-                                    synchronized (this) {
-                                        cause = error == null ? refusal() : error;
-                                        if (cause == null) {
-                                            EventPage now = new EventPage(List.of(), index);
-                                            call.deliver(() -> call.future().complete(now));
-                                            return;
-                                        }
+                                    Throwable cause =
+                                            error != null
+                                                    ? error
+                                                    : PlatformThread.call(() -> serve(call, index));
+                                    if (cause != null) { // the completion loop may have closed
+                                        call.future().completeExceptionally(cause);
                                     }
-                                    // The completion loop may have closed.
-                                    call.future().completeExceptionally(cause);
                                 });
         return call.future();
+    }
+
+    private synchronized @Nullable NotDone serve(PendingCall<EventPage> call, long index) {
+        NotDone refusal = refusal();
+        if (refusal == null) {
+            call.deliver(() -> call.future().complete(new EventPage(List.of(), index)));
+        }
+        return refusal;
     }
 
     private synchronized CompletableFuture<EventPage> park(
@@ -136,12 +148,14 @@ public final class EventFeed {
         // Only the events that arrived during the caller's scan are read under the lock.
         EventPage page = buffer().read(prefix, scannedIndex, appliedIndex);
         if (!page.batches().isEmpty()) {
-            return CompletableFuture.completedFuture(expectNext(prefix, page));
+            return ManagedFuture.completed(expectNext(prefix, page));
         }
         Poll poll = new Poll(prefix, afterIndex, newCall());
         parked.add(prefix, poll);
         CompletableFuture<?> unused =
-                poll.call().future().whenComplete((result, error) -> ended(poll, error));
+                poll.call()
+                        .future()
+                        .whenComplete((result, e) -> PlatformThread.run(() -> ended(poll, e)));
         if (afterIndex < appliedIndex) {
             scheduleProgress();
         }
@@ -316,9 +330,9 @@ public final class EventFeed {
         call.deliver(
                 () -> {
                     try {
-                        EventPage built = page.get();
+                        EventPage built = PlatformThread.call(page);
                         if (!call.future().complete(built)) {
-                            untrack(poll.prefix(), built.throughIndex());
+                            PlatformThread.run(() -> untrack(poll.prefix(), built.throughIndex()));
                         }
                         if (!built.batches().isEmpty()) {
                             call.forgetResult(); // the host lists a finished call for a while

@@ -1,17 +1,17 @@
 package dev.lockstep.raft.runtime.subscription;
 
-import java.util.ArrayDeque;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * The default executor of subscribers. While tasks are queued, one more worker is always starting,
  * so no task waits for a blocked one. Unlike a plain cached pool, it does not start a thread for
- * each task of a burst.
+ * each task of a burst. Lock-free, because the loops submit tasks too.
  */
 public final class SubscriberThreads implements Executor {
     public static final Executor SHARED = new SubscriberThreads();
@@ -26,8 +26,8 @@ public final class SubscriberThreads implements Executor {
                     TimeUnit.SECONDS,
                     new SynchronousQueue<>(),
                     SubscriberThreads::newThread);
-    private final Queue<Runnable> tasks = new ArrayDeque<>();
-    private boolean workerStarting;
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean workerStarting = new AtomicBoolean();
 
     private SubscriberThreads() {}
 
@@ -38,32 +38,39 @@ public final class SubscriberThreads implements Executor {
     }
 
     @Override
-    public synchronized void execute(Runnable task) {
-        startWorker();
+    public void execute(Runnable task) {
         tasks.add(task);
+        try {
+            startWorker();
+        } catch (OutOfMemoryError e) {
+            if (tasks.remove(task)) {
+                throw e;
+            }
+        }
     }
 
     private void startWorker() {
-        if (!workerStarting) {
-            threads.execute(this::work);
-            workerStarting = true;
+        if (!workerStarting.getAndSet(true)) {
+            try {
+                threads.execute(this::work);
+            } catch (OutOfMemoryError e) { // at the thread limit
+                workerStarting.set(false);
+                throw e;
+            }
         }
     }
 
     private void work() {
-        for (Runnable task = take(true); task != null; task = take(false)) {
-            task.run();
+        workerStarting.set(false);
+        for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+            try {
+                if (!tasks.isEmpty()) {
+                    startWorker();
+                }
+            } finally {
+                task.run();
+            }
             Thread.interrupted(); // one subscriber's interrupt must not reach the next
         }
-    }
-
-    private synchronized @Nullable Runnable take(boolean first) {
-        if (first) {
-            workerStarting = false;
-        }
-        if (tasks.size() > 1) {
-            startWorker();
-        }
-        return tasks.poll();
     }
 }

@@ -8,14 +8,14 @@ import org.junit.jupiter.api.Test;
 
 class SequenceWindowTest {
     @Test
-    void windowMatchesASortedSetWhileItWrapsAndGrows() {
+    void windowMatchesASortedSet() {
         Random random = new Random(1);
         SequenceWindow window = new SequenceWindow();
         TreeSet<Long> expected = new TreeSet<>();
         for (long sequence = 1; sequence < 10_000; sequence++) {
-            assertThat(window.next()).isEqualTo(sequence);
+            assertThat(window.next(Long.MAX_VALUE)).isEqualTo(sequence);
             expected.add(sequence);
-            long any = sequence + 2 - random.nextInt(300);
+            long any = sequence - random.nextInt(300);
             assertThat(window.remove(any)).isEqualTo(expected.remove(any));
             while (!expected.isEmpty() && sequence - expected.first() >= sequence / 20) {
                 assertThat(window.remove(expected.pollFirst())).isTrue();

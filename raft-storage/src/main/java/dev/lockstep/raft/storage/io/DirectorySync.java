@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.io;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -101,7 +102,7 @@ final class DirectorySync implements Closeable {
      * @return the failure, or null on success
      */
     private static @Nullable Throwable force(Opened directory) {
-        CompletableFuture<Void> ended = new CompletableFuture<>();
+        CompletableFuture<Void> ended = new ManagedFuture<>();
         Runnable forcing =
                 () -> {
                     try {

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.meta;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.LogText;
@@ -83,7 +84,7 @@ public final class PeerBootStore implements PeerBoots, Closeable {
                 seen = seen.with(peer);
                 waiting.add(request);
                 begins = !writing;
-                written = begins ? new CompletableFuture<>() : written;
+                written = begins ? new ManagedFuture<>() : written;
                 writing = true;
             }
         }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.segment;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.storage.format.Blocks;
 import dev.lockstep.raft.storage.io.DiskIo;
 import java.io.IOException;
@@ -99,7 +100,7 @@ final class ReadAhead {
     private int await(CompletableFuture<Integer> awaited) throws IOException {
         fetched = null;
         try {
-            return awaited.join();
+            return ManagedFuture.of(awaited).join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof UncheckedIOException failed) {
                 throw failed.getCause();

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.segment;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.runtime.files.BusyFiles;
 import dev.lockstep.raft.runtime.logging.Loggers;
@@ -107,7 +108,7 @@ public final class SegmentPreallocator implements Closeable {
             int size = blocks;
             nextSequence = sequence;
             nextSpare = spare;
-            CompletableFuture<Segment> making = new CompletableFuture<>();
+            CompletableFuture<Segment> making = new ManagedFuture<>();
             next = making;
             try {
                 executor.execute(

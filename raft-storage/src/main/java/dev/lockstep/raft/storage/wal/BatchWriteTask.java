@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.wal;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.storage.io.IoExecutors;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class BatchWriteTask implements Runnable {
     private final SealedBatch batch;
     private final AtomicBoolean begun = new AtomicBoolean();
-    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final CompletableFuture<Void> ended = new ManagedFuture<>();
 
     /** The task that the same thread runs next if this one succeeds. */
     private volatile @Nullable BatchWriteTask next;

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.wal;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.storage.io.IoExecutors;
 import java.io.IOException;
@@ -26,7 +27,7 @@ public final class OpeningThread {
         if (Thread.currentThread().isInterrupted()) {
             throw interrupted();
         }
-        CompletableFuture<LogStore> result = new CompletableFuture<>();
+        CompletableFuture<LogStore> result = new ManagedFuture<>();
         Runnable task =
                 () -> {
                     try {

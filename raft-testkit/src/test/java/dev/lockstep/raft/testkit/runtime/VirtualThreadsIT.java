@@ -1,28 +1,23 @@
 package dev.lockstep.raft.testkit.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.lockstep.raft.InstalledJdks;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import dev.lockstep.raft.testkit.cluster.ReplicatedGroup;
 import dev.lockstep.raft.testkit.machines.Sum;
-import java.io.IOException;
-import java.io.Reader;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Properties;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordedEvent;
 import jdk.jfr.consumer.RecordingFile;
@@ -49,12 +44,8 @@ class VirtualThreadsIT {
                     .proposalTimeout(Duration.ofSeconds(60))
                     .build();
 
-    private static final int FIRST_JAVA = 21;
-
     /** Up to this one a thread that waits in a monitor, or holding one, holds its carrier. */
     private static final int LAST_STRICT_JAVA = 23;
-
-    private static final Path INSTALLED = Path.of("/usr/lib/jvm");
 
     @TempDir private Path directory;
 
@@ -67,73 +58,10 @@ class VirtualThreadsIT {
     @Test
     void waitingDoesNotPinACarrierThread() throws Exception {
         Path best =
-                homes().stream()
-                        .max(
-                                Comparator.comparing(VirtualThreadsIT::isStrict)
-                                        .thenComparing(VirtualThreadsIT::version))
-                        .orElseThrow();
-        assumeTrue(
-                version(best) >= FIRST_JAVA,
-                "needs a JDK "
-                        + FIRST_JAVA
-                        + " or newer in "
-                        + INSTALLED
-                        + ", or one that a variable such as JAVA_HOME_25_X64 names");
-        Path said = directory.resolve("said");
-        Process elsewhere =
-                new ProcessBuilder(
-                                best.resolve("bin").resolve("java").toString(),
-                                "-ea",
-                                "-Dlogback.configurationFile="
-                                        + System.getProperty("logback.configurationFile", ""),
-                                "-cp",
-                                System.getProperty("java.class.path"),
-                                VirtualThreadsIT.class.getName(),
-                                directory.toString())
-                        .redirectErrorStream(true)
-                        .redirectOutput(said.toFile())
-                        .start();
-        try {
-            assertThat(elsewhere.waitFor(2, TimeUnit.MINUTES)).isTrue();
-            assertThat(elsewhere.exitValue()).as(Files.readString(said)).isZero();
-        } finally {
-            elsewhere.destroyForcibly();
-        }
-    }
-
-    /** Where a JDK may be; this process's own is among them. */
-    private static List<Path> homes() throws IOException {
-        List<Path> homes = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"))));
-        System.getenv()
-                .forEach(
-                        (name, value) -> {
-                            if (name.matches("(JAVA|JDK).*HOME.*")) {
-                                homes.add(Path.of(value));
-                            }
-                        });
-        if (Files.isDirectory(INSTALLED)) {
-            try (Stream<Path> all = Files.list(INSTALLED)) {
-                all.forEach(homes::add);
-            }
-        }
-        return homes;
-    }
-
-    private static boolean isStrict(Path home) {
-        int version = version(home);
-        return version >= FIRST_JAVA && version <= LAST_STRICT_JAVA;
-    }
-
-    /** 0 for what is no JDK. */
-    private static int version(Path home) {
-        Properties release = new Properties();
-        try (Reader file = Files.newBufferedReader(home.resolve("release"))) {
-            release.load(file);
-        } catch (IOException e) {
-            return 0;
-        }
-        String version = release.getProperty("JAVA_VERSION", "0").replace("\"", "");
-        return Integer.parseInt(version.replaceAll("\\D.*", ""));
+                InstalledJdks.withVirtualThreads(
+                        Comparator.comparing((Integer version) -> version <= LAST_STRICT_JAVA)
+                                .thenComparing(Comparator.naturalOrder()));
+        InstalledJdks.run(best, directory, List.of(), VirtualThreadsIT.class, directory.toString());
     }
 
     /**

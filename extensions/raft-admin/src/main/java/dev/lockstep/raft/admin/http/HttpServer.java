@@ -1,5 +1,6 @@
 package dev.lockstep.raft.admin.http;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.spi.FileDescriptors;
 import dev.lockstep.raft.transport.netty.platform.NetworkThreads;
@@ -185,7 +186,7 @@ public final class HttpServer implements AutoCloseable {
         if (loop.isShuttingDown()) {
             return;
         }
-        CompletableFuture<Boolean> drained = new CompletableFuture<>();
+        CompletableFuture<Boolean> drained = new ManagedFuture<>();
         loop.execute(() -> drain(drained));
         if (!drained.completeOnTimeout(false, DRAIN_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .join()) {

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.client.routing;
 
 import dev.lockstep.raft.client.wire.NetworkLoop;
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,8 +38,7 @@ final class CallbackThread {
     }
 
     private Thread newThread(Runnable task) {
-        Thread created = new Thread(task, "lockstep-client-callbacks");
-        created.setDaemon(true);
+        Thread created = PlatformThread.newDaemon("lockstep-client-callbacks", task);
         thread = created;
         return created;
     }

@@ -4,6 +4,7 @@ import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.NetworkLoop;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
@@ -30,6 +31,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -64,7 +66,7 @@ public final class ClientRuntime {
     private final AtomicLong undeliveredBytes = new AtomicLong();
     private final Map<String, GroupHistory> histories = new ConcurrentHashMap<>();
     private final Map<String, Reachability.Problem> problems = new ConcurrentHashMap<>();
-    private boolean closed; // guarded by this
+    private final AtomicBoolean closed = new AtomicBoolean();
 
     // Confined to the loop.
     private final Map<String, GroupCalls> groups = new HashMap<>();
@@ -99,8 +101,8 @@ public final class ClientRuntime {
     }
 
     /** Replaces the token for all later calls, from any thread. */
-    public synchronized void renewToken(String renewed) {
-        if (!closed) {
+    public void renewToken(String renewed) {
+        if (!closed.get()) {
             loop.execute(() -> present(renewed));
         }
     }
@@ -268,8 +270,8 @@ public final class ClientRuntime {
         }
     }
 
-    private synchronized @Nullable NotDone submit(Call call) {
-        if (closed) {
+    private @Nullable NotDone submit(Call call) {
+        if (closed.get()) {
             return closedFailure();
         }
         AtomicLong counter = counterOf(call.request);
@@ -282,8 +284,15 @@ public final class ClientRuntime {
                     Duration.ofMillis(100));
         }
         counter.addAndGet(Call.weightBytes(call.request));
-        loop.execute(() -> start(call));
-        return null;
+        // A close that began meanwhile may drop the task, so either thread can claim the call.
+        AtomicBoolean claimed = new AtomicBoolean();
+        loop.execute(
+                () -> {
+                    if (!stopped && !claimed.getAndSet(true)) {
+                        start(call);
+                    }
+                });
+        return closed.get() && !claimed.getAndSet(true) ? closedFailure() : null;
     }
 
     private AtomicLong counterOf(Request.ToGroup request) {
@@ -405,13 +414,10 @@ public final class ClientRuntime {
     }
 
     public void close() {
-        synchronized (this) {
-            if (closed) {
-                return;
-            }
-            closed = true;
+        if (closed.getAndSet(true)) {
+            return;
         }
-        CompletableFuture<Boolean> drained = new CompletableFuture<>();
+        CompletableFuture<Boolean> drained = new ManagedFuture<>();
         loop.execute(() -> drain(drained));
         drained.completeOnTimeout(false, DRAIN_MILLIS, TimeUnit.MILLISECONDS).join();
         loop.close(

@@ -3,6 +3,7 @@ package dev.lockstep.raft.client.routing;
 import dev.lockstep.raft.runtime.request.GuardedFuture;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +18,7 @@ final class Delivery<T> implements GuardedFuture.Call, Runnable {
     private volatile CompletableFuture<T> future = GuardedFuture.of(this);
 
     private volatile @Nullable Future<?> wrapper;
-    private @Nullable Runnable completion; // guarded by this
+    private final AtomicReference<@Nullable Runnable> completion = new AtomicReference<>();
 
     /** Creates a delivery that runs on the event loop if it is direct, and as a callback if not. */
     Delivery(CallbackThread callbacks, boolean direct) {
@@ -41,19 +42,13 @@ final class Delivery<T> implements GuardedFuture.Call, Runnable {
             complete(task);
             return;
         }
-        synchronized (this) {
-            completion = task;
-        }
+        completion.set(task);
         callbacks.submit(this);
     }
 
     @Override
     public void run() {
-        Runnable task;
-        synchronized (this) {
-            task = completion;
-            completion = null;
-        }
+        Runnable task = completion.getAndSet(null);
         if (task != null) {
             complete(task);
         }

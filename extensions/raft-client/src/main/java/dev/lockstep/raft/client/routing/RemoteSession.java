@@ -2,21 +2,25 @@ package dev.lockstep.raft.client.routing;
 
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.SessionExpired;
 import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.runtime.session.SequenceWindow;
 import dev.lockstep.raft.spi.ResultRelease;
 import java.util.Objects;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Numbers a session's commands and keeps it alive. No host does, so it expires if the client dies.
+ * Thread-safe and lock-free.
  */
 final class RemoteSession implements RaftSession {
     private static final int KEEP_ALIVES_PER_TIMEOUT = 4;
@@ -27,13 +31,13 @@ final class RemoteSession implements RaftSession {
     private final boolean direct;
     private final GroupHistory.Pin pin;
 
-    // Guarded by this.
-    private final TreeSet<Long> unanswered = new TreeSet<>();
+    private final SequenceWindow unanswered = new SequenceWindow();
     private final ResultRelease release = new ResultRelease();
-    private long lastSequence;
+    private final AtomicReference<@Nullable NotDone> refusal = new AtomicReference<>();
+    private final AtomicBoolean ended = new AtomicBoolean();
+
+    /** Confined to the event loop. */
     private long keptAliveNanos = System.nanoTime();
-    private @Nullable NotDone refusal;
-    private boolean ended;
 
     RemoteSession(String group, Response.Session opened, ClientRuntime client, boolean direct) {
         this.group = group;
@@ -49,40 +53,40 @@ final class RemoteSession implements RaftSession {
     }
 
     @Override
-    public synchronized CompletableFuture<Payload> propose(Payload command) {
+    public CompletableFuture<Payload> propose(Payload command) {
         Objects.requireNonNull(command, "command");
-        if (refusal != null) {
-            return CompletableFuture.failedFuture(refusal);
+        long sequence = unanswered.next(opened.maxAnswers());
+        NotDone refused = refusal.get(); // only now, because closing waits for the unanswered
+        if (sequence == 0) {
+            return ManagedFuture.failed(refused == null ? full() : refused);
         }
-        if (lastSequence + 1 - lowestUnanswered() >= opened.maxAnswers()) {
-            return CompletableFuture.failedFuture(
-                    new NotDone(
-                            NotDone.Reason.SESSION_FULL,
-                            "the session has proposed "
-                                    + opened.maxAnswers()
-                                    + " commands (max-session-answers) since its oldest"
-                                    + " pending one; nothing was done. Try again when that"
-                                    + " command has completed"));
+        if (refused != null) {
+            answered(sequence, new Response.Failure(refused));
+            return ManagedFuture.failed(refused);
         }
-        if (unanswered.isEmpty()) {
+        long lowest = unanswered.lowest();
+        if (lowest == sequence) {
             release.reported();
         }
-        long sequence = ++lastSequence;
-        unanswered.add(sequence);
         return client.call(
-                new Request.ProposeOnce(
-                        group, new SessionCommand(id(), sequence, lowestUnanswered(), command)),
+                new Request.ProposeOnce(group, new SessionCommand(id(), sequence, lowest, command)),
                 pin,
                 RemoteGroup::answer,
                 response -> answered(sequence, response),
                 direct);
     }
 
-    private long lowestUnanswered() {
-        return unanswered.isEmpty() ? lastSequence + 1 : unanswered.first();
+    private NotDone full() {
+        return new NotDone(
+                NotDone.Reason.SESSION_FULL,
+                "the session has proposed "
+                        + opened.maxAnswers()
+                        + " commands (max-session-answers) since its oldest"
+                        + " pending one; nothing was done. Try again when that"
+                        + " command has completed");
     }
 
-    private synchronized void answered(long sequence, Response response) {
+    private void answered(long sequence, Response response) {
         unanswered.remove(sequence);
         observe(response);
         if (response instanceof Response.Result result) {
@@ -93,21 +97,22 @@ final class RemoteSession implements RaftSession {
         }
     }
 
-    private synchronized void observe(Response response) {
-        if (refusal == null
-                && response instanceof Response.Failure failure
+    private void observe(Response response) {
+        if (response instanceof Response.Failure failure
                 && (failure.cause() instanceof SessionExpired
                         || (failure.cause() instanceof NotDone notDone
                                 && notDone.reason() == NotDone.Reason.SESSION_EXPIRED))) {
-            refusal =
+            refusal.compareAndSet(
+                    null,
                     new NotDone(
                             NotDone.Reason.SESSION_EXPIRED,
-                            "the session has expired; nothing was done. Open another one");
+                            "the session has expired; nothing was done. Open another one"));
         }
         endIfDrained();
     }
 
-    synchronized void keepAliveIfDue(long nowNanos) {
+    /** Call this on the event loop. */
+    void keepAliveIfDue(long nowNanos) {
         long elapsedNanos = nowNanos - keptAliveNanos;
         boolean releases =
                 unanswered.isEmpty()
@@ -116,30 +121,29 @@ final class RemoteSession implements RaftSession {
                                         && elapsedNanos >= ResultRelease.DELAY_NANOS));
         long intervalNanos =
                 TimeUnit.MILLISECONDS.toNanos(opened.timeoutMillis()) / KEEP_ALIVES_PER_TIMEOUT;
-        if (!ended && (releases || elapsedNanos >= intervalNanos)) {
+        if (!ended.get() && (releases || elapsedNanos >= intervalNanos)) {
             if (unanswered.isEmpty()) {
                 release.reported();
             }
             keptAliveNanos = nowNanos;
             client.start(
                     new Call(
-                            new Request.KeepAlive(group, id(), lowestUnanswered()),
+                            new Request.KeepAlive(group, id(), unanswered.lowest()),
                             pin,
                             this::observe));
         }
     }
 
     @Override
-    public synchronized void close() {
-        if (refusal == null) {
-            refusal = new NotDone(NotDone.Reason.CLOSED, "the session is closed; nothing was done");
-        }
+    public void close() {
+        refusal.compareAndSet(
+                null,
+                new NotDone(NotDone.Reason.CLOSED, "the session is closed; nothing was done"));
         endIfDrained();
     }
 
     private void endIfDrained() {
-        if (refusal != null && unanswered.isEmpty() && !ended) {
-            ended = true;
+        if (refusal.get() != null && unanswered.isEmpty() && !ended.getAndSet(true)) {
             client.loop()
                     .execute(
                             () -> {

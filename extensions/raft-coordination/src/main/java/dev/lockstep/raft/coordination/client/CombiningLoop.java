@@ -1,9 +1,10 @@
 package dev.lockstep.raft.coordination.client;
 
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.spi.EventLoop;
-import java.util.ArrayDeque;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -11,7 +12,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * An event loop that lets submitting threads run its short tasks, which saves a thread wake-up. All
- * tasks run one at a time in submission order, and never nested.
+ * tasks run one at a time in submission order, and never nested. A virtual thread runs none,
+ * because it could be descheduled for long while the others wait for it. Lock-free.
  */
 final class CombiningLoop implements EventLoop {
     private static final Logger LOG = LoggerFactory.getLogger(CombiningLoop.class);
@@ -22,8 +24,8 @@ final class CombiningLoop implements EventLoop {
     private record Task(Runnable action, boolean anyThread) {}
 
     private final DaemonLoop background;
-    private final Queue<Task> tasks = new ArrayDeque<>(); // guarded by this
-    private boolean draining; // guarded by this
+    private final Queue<Task> tasks = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean draining = new AtomicBoolean();
     private volatile @Nullable Thread running;
 
     CombiningLoop(DaemonLoop background) {
@@ -41,33 +43,28 @@ final class CombiningLoop implements EventLoop {
     }
 
     private void submit(Task task) {
-        synchronized (this) {
-            tasks.add(task);
-            if (draining) {
-                return;
-            }
-            draining = true;
+        tasks.add(task);
+        if (!draining.getAndSet(true)) {
+            drain();
         }
-        drain();
     }
 
     private void drain() {
-        for (int done = 0; ; done++) {
-            Task next;
-            synchronized (this) {
-                next = tasks.peek();
-                if (next == null) {
-                    draining = false;
+        int done = 0;
+        do {
+            for (Task next = tasks.peek(); next != null; next = tasks.peek()) {
+                if (done++ == TASKS_PER_TURN || !mayRunHere(next)) {
+                    background.execute(this::drain);
                     return;
                 }
-                if (done == TASKS_PER_TURN || !(next.anyThread() || background.inLoop())) {
-                    break;
-                }
-                tasks.remove();
+                run(tasks.remove().action());
             }
-            run(next.action());
-        }
-        background.execute(this::drain);
+            draining.set(false);
+        } while (!tasks.isEmpty() && !draining.getAndSet(true));
+    }
+
+    private boolean mayRunHere(Task task) {
+        return background.inLoop() || (task.anyThread() && PlatformThread.isCurrent());
     }
 
     private void run(Runnable action) {

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.coordination.client;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.coordination.client.callback.CallbackFuture;
 import dev.lockstep.raft.coordination.client.callback.CallbackThread;
 import dev.lockstep.raft.coordination.client.callback.Callbacks;
@@ -19,13 +20,13 @@ import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.spi.Workers;
 import java.time.Duration;
-import java.util.LinkedHashSet;
-import java.util.List;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -72,7 +73,8 @@ public final class Connection {
     private final ThreadLocal<AtomicLong> lastSucceeded = ThreadLocal.withInitial(AtomicLong::new);
 
     private final LeaseOrigins origins = new LeaseOrigins();
-    private final Set<Runnable> closers = new LinkedHashSet<>();
+    private final NavigableMap<Long, Runnable> closers = new ConcurrentSkipListMap<>();
+    private final AtomicLong closerCount = new AtomicLong();
     private final Set<Feed> feeds = ConcurrentHashMap.newKeySet();
     private final BlockedCalls blockedCalls = new BlockedCalls(this);
     private final StandingWork standingWork = new StandingWork(this);
@@ -408,7 +410,9 @@ public final class Connection {
 
     /** Returns the application's copy of a loss or closure, whose stages delay no other copy. */
     public CompletableFuture<Void> exposeLoss(CompletableFuture<Void> lost) {
-        return workers == null ? CallbackFuture.copyOf(lost, losses, null) : lost.copy();
+        return workers == null
+                ? CallbackFuture.copyOf(lost, losses, null)
+                : CallbackFuture.plainCopyOf(lost);
     }
 
     /** Completes a future on a thread for loss notifications. */
@@ -447,7 +451,7 @@ public final class Connection {
             try {
                 if (workers == null) {
                     CallbackThread.setInBlockingCall(true);
-                    work.get(left, TimeUnit.NANOSECONDS);
+                    ManagedFuture.of(work).get(left, TimeUnit.NANOSECONDS);
                 } else if (!workers.await(work, Duration.ofNanos(left))) {
                     interrupted |= Thread.interrupted();
                 }
@@ -474,7 +478,7 @@ public final class Connection {
         }
         try {
             CallbackThread.setInBlockingCall(true);
-            return future.get();
+            return ManagedFuture.of(future).get();
         } catch (ExecutionException e) {
             throw e.getCause() instanceof RuntimeException cause
                     ? CallerStacks.atCaller(cause)
@@ -496,29 +500,20 @@ public final class Connection {
 
     /** Runs an action when the connection closes, or now if it has. Returns the deregistration. */
     public Runnable onClose(Runnable action) {
-        synchronized (closers) {
-            if (!closed) {
-                closers.add(action);
-                return () -> {
-                    synchronized (closers) {
-                        closers.remove(action);
-                    }
-                };
-            }
+        Long key = closerCount.incrementAndGet();
+        closers.put(key, action);
+        if (closed && closers.remove(key) != null) {
+            action.run();
         }
-        action.run();
-        return () -> {};
+        return () -> closers.remove(key);
     }
 
     /** Refuses new calls and fails pending ones. Must be called on the loop. */
     public void close() {
-        List<Runnable> actions;
-        synchronized (closers) {
-            closed = true;
-            actions = List.copyOf(closers);
-            closers.clear();
+        closed = true;
+        for (var next = closers.pollFirstEntry(); next != null; next = closers.pollFirstEntry()) {
+            next.getValue().run();
         }
-        actions.forEach(Runnable::run);
         session.close();
     }
 

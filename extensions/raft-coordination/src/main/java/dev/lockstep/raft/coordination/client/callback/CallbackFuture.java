@@ -1,5 +1,6 @@
 package dev.lockstep.raft.coordination.client.callback;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.runtime.request.CallerStacks;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -10,7 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** A future that a callback task completes, and that other callbacks can wait for. */
-public final class CallbackFuture<T> extends CompletableFuture<T> {
+public final class CallbackFuture<T> extends ManagedFuture<T> {
     private final Callbacks callbacks;
     private final CallbackSource source;
     private final boolean derived;
@@ -52,7 +53,7 @@ public final class CallbackFuture<T> extends CompletableFuture<T> {
     public static <T> CompletableFuture<T> copyOf(
             CompletableFuture<T> shared, Callbacks callbacks, @Nullable CallbackSource source) {
         if (shared.isDone()) {
-            return shared.copy();
+            return plainCopyOf(shared);
         }
         CallbackSource own = CallbackSource.future();
         CompletableFuture<T> copy =
@@ -68,6 +69,11 @@ public final class CallbackFuture<T> extends CompletableFuture<T> {
                         },
                         task -> callbacks.execute(own, task));
         return copy;
+    }
+
+    /** Returns a copy that completes on the same thread as the original. */
+    public static <T> CompletableFuture<T> plainCopyOf(CompletableFuture<T> shared) {
+        return ManagedFuture.completed(true).thenCompose(started -> shared);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.coordination.client.callback;
 
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.coordination.client.callback.CallbackSource.Kind;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.spi.Clock;
@@ -79,7 +80,11 @@ final class CallbackThreads implements Callbacks {
     }
 
     @Override
-    public synchronized void execute(CallbackSource source, Runnable task) {
+    public void execute(CallbackSource source, Runnable task) {
+        PlatformThread.run(() -> add(source, task));
+    }
+
+    private synchronized void add(CallbackSource source, Runnable task) {
         // A watch that yields with events left has made them wait through all of its turns.
         RunningCallback caller = CallbackThread.currentCallback();
         queue.add(
@@ -92,9 +97,13 @@ final class CallbackThreads implements Callbacks {
     }
 
     @Override
-    public synchronized boolean prepareToWait(CallbackSource source) {
+    public boolean prepareToWait(CallbackSource source) {
         RunningCallback current = CallbackThread.currentCallback();
-        if (current == null || !running.contains(current)) {
+        return current == null || prepareToWait(current, source);
+    }
+
+    private synchronized boolean prepareToWait(RunningCallback current, CallbackSource source) {
+        if (!running.contains(current)) {
             return true;
         }
         if (current.source.equals(source) && source.kind != Kind.FUTURE) {

@@ -8,16 +8,20 @@ import dev.lockstep.raft.spi.Clock;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 
-/** The holder's view of a lease. Its methods are thread-safe. */
+/** The holder's view of a lease. Its methods are thread-safe and lock-free. */
 public final class KeptLease {
     private final long id;
     private final Duration ttl;
     private final Clock clock;
     private final CompletableFuture<Void> lost = new CompletableFuture<>();
-    private long deadlineNanos;
-    private boolean valid = true;
-    private boolean ended;
+    private final AtomicReference<Validity> validity;
+    private final AtomicBoolean ended = new AtomicBoolean();
+
+    /** Once a thread has found the lease invalid, no acknowledgement extends it. */
+    private record Validity(long deadlineNanos, boolean valid) {}
 
     final LeaseChannel channel;
 
@@ -32,7 +36,8 @@ public final class KeptLease {
         this.id = id;
         this.ttl = ttl;
         this.clock = clock;
-        extend(sentNanos);
+        validity = new AtomicReference<>(new Validity(sentNanos + validityNanos(), true));
+        renewAfter(sentNanos);
     }
 
     public long id() {
@@ -48,9 +53,14 @@ public final class KeptLease {
     }
 
     /** Reads the clock, because after a pause the caller may run before any timer does. */
-    public synchronized boolean isValid() {
-        valid = valid && clock.nanoTime() - deadlineNanos < 0 && !channel.hasEnded();
-        return valid;
+    public boolean isValid() {
+        for (Validity seen = validity.get(); seen.valid(); seen = validity.get()) {
+            if (clock.nanoTime() - seen.deadlineNanos() < 0 && !channel.hasEnded()) {
+                return validity.get().valid();
+            }
+            validity.compareAndSet(seen, new Validity(seen.deadlineNanos(), false));
+        }
+        return false;
     }
 
     /**
@@ -67,30 +77,32 @@ public final class KeptLease {
                         && !history.equals(connection.group().history().orElse(history)))) {
             throw LeaseOrigins.refusal(id);
         }
-        connection.origins().recordIfUnknown(id, channel.seenFrom(connection.group()));
+        LeaseChannel origin = channel.seenFrom(connection.group());
+        connection.dispatch(() -> connection.origins().recordIfUnknown(id, origin));
     }
 
     /** Invalidates the lease, and returns whether this is the first such call. */
-    synchronized boolean end() {
-        boolean first = !ended;
-        ended = true;
-        valid = false;
-        return first;
+    boolean end() {
+        validity.set(new Validity(deadlineNanos(), false));
+        return !ended.getAndSet(true);
     }
 
-    synchronized long deadlineNanos() {
-        return deadlineNanos;
+    long deadlineNanos() {
+        return validity.get().deadlineNanos();
     }
 
     /** Counts from the time of sending, since the leader cannot have started to count earlier. */
-    synchronized void acknowledged(long sentNanos) {
-        if (isValid() && sentNanos + validityNanos() - deadlineNanos > 0) {
-            extend(sentNanos);
+    void acknowledged(long sentNanos) {
+        Validity seen = validity.get();
+        Validity extended = new Validity(sentNanos + validityNanos(), true);
+        if (isValid()
+                && extended.deadlineNanos() - seen.deadlineNanos() > 0
+                && validity.compareAndSet(seen, extended)) {
+            renewAfter(sentNanos);
         }
     }
 
-    private void extend(long sentNanos) {
-        deadlineNanos = sentNanos + validityNanos();
+    private void renewAfter(long sentNanos) {
         renewAtNanos = sentNanos + ttl.toNanos() / 5;
     }
 

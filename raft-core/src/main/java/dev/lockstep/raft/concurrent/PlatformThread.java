@@ -1,0 +1,80 @@
+package dev.lockstep.raft.concurrent;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedTransferQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps virtual threads away from the locks of the library's threads.
+ *
+ * <p>A released lock wakes only its first waiter. If that is a virtual thread, the other waiters
+ * wait until it is scheduled, which takes many seconds in a busy application. A virtual thread must
+ * therefore never queue for a monitor or lock that an event loop takes. Frequent calls use no such
+ * lock, and the others run through this class. Their tasks are short, and run no application code.
+ */
+public final class PlatformThread {
+    private static final Executor DELEGATE =
+            new ThreadPoolExecutor(
+                    0,
+                    1,
+                    2,
+                    TimeUnit.SECONDS,
+                    new LinkedTransferQueue<>(),
+                    task -> newDaemon("lockstep-delegate", task));
+
+    private PlatformThread() {}
+
+    /**
+     * Creates a daemon that has the caller's context class loader but none of its thread locals.
+     */
+    public static Thread newDaemon(String name, Runnable task) {
+        Thread thread = new Thread(null, task, name, 0, false);
+        thread.setContextClassLoader(Thread.currentThread().getContextClassLoader());
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    /** Returns whether the caller is not a virtual thread, for which Java 17 has no method. */
+    public static boolean isCurrent() {
+        return !Thread.currentThread().getClass().getName().endsWith("VirtualThread");
+    }
+
+    /** Runs a task at once, or soon if the caller is a virtual thread. */
+    public static void run(Runnable task) {
+        if (isCurrent()) {
+            task.run();
+        } else {
+            DELEGATE.execute(task);
+        }
+    }
+
+    /** Runs a task, and waits for it if the caller is a virtual thread. */
+    public static void await(Runnable task) {
+        boolean unused =
+                call(
+                        () -> {
+                            task.run();
+                            return true;
+                        });
+    }
+
+    /** Like {@link #await}, for a task with a result. */
+    public static <T extends @Nullable Object> T call(Supplier<T> task) {
+        if (isCurrent()) {
+            return task.get();
+        }
+        try {
+            return CompletableFuture.supplyAsync(task, DELEGATE).join();
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof Error error) {
+                throw error;
+            }
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        }
+    }
+}
