@@ -11,6 +11,7 @@ import dev.lockstep.raft.coordination.client.lease.Acquisitions;
 import dev.lockstep.raft.coordination.client.lease.CoordinationMetrics;
 import dev.lockstep.raft.coordination.client.lease.LeaseKeeper;
 import dev.lockstep.raft.coordination.client.lease.LeaseReporter;
+import dev.lockstep.raft.coordination.client.lease.LeaseRevocation;
 import dev.lockstep.raft.coordination.client.member.ExpiryLog;
 import dev.lockstep.raft.coordination.client.member.LeaseReaper;
 import dev.lockstep.raft.coordination.client.member.MemberLevels;
@@ -75,6 +76,7 @@ public final class Coordination implements AutoCloseable {
     private final @Nullable RaftGroup replica;
     private final @Nullable Quota quota;
     private final ThreadHolds holds;
+    private final LeaderCallbacks leaders;
     private final @Nullable Duration defaultMaxHoldTime;
     private final AtomicBoolean closing = new AtomicBoolean();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
@@ -108,6 +110,7 @@ public final class Coordination implements AutoCloseable {
                 new LeaseKeeper(
                         connection, new LeaseReporter(connection, builder.nameOn(host), metrics));
         holds = new ThreadHolds(connection, builder.leaseTtl, builder.releaseLocksOfEndedThreads);
+        leaders = new LeaderCallbacks(connection);
         defaultMaxHoldTime = builder.maxHoldTime;
         tokenWaiters = new TokenWaiters(connection);
         OutageLog outage = new OutageLog(connection, reachability(group, host));
@@ -266,7 +269,7 @@ public final class Coordination implements AutoCloseable {
 
     /** Returns an election. */
     public LeaderElection election(String name) {
-        return new QueueElection(Wire.checkName(name), connection, permits);
+        return new QueueElection(Wire.checkName(name), connection, permits, leaders);
     }
 
     /** Returns a semaphore. All its concurrent users must state the same capacity. */
@@ -310,9 +313,13 @@ public final class Coordination implements AutoCloseable {
     }
 
     /**
-     * Fails pending calls, revokes this client's leases and so releases all that it holds. If that
-     * takes over 2 s, the leases are left to expire. A member then starts closing its replica. Stop
-     * work under locks first, and close the host or remote client afterwards.
+     * Fails pending calls, and releases all that this client holds. Stop work under locks first,
+     * and close the host or remote client afterwards.
+     *
+     * <p>First {@code isHeld} turns false and {@code lost()} completes. The client then waits up to
+     * 5 s for the running callbacks of {@link LeaderElection#join}, except for one that calls this
+     * method. Only then does it revoke its leases. If that takes over 2 s, they are left to expire.
+     * A member then starts closing its replica.
      */
     @Override
     public void close() {
@@ -327,26 +334,34 @@ public final class Coordination implements AutoCloseable {
     }
 
     private void startClosing() {
+        leaders.excuseCurrentThread();
         if (!closing.getAndSet(true)) {
-            connection
-                    .loop()
-                    .execute(
-                            () -> {
-                                connection.close();
-                                connection.after(CLOSE_TIMEOUT_NANOS, this::finishClosing);
-                                Runnable finish =
-                                        () -> connection.loop().execute(this::finishClosing);
-                                Connection.when(
-                                        keeper.close(),
-                                        revoked -> finish.run(),
-                                        failure -> {
-                                            LOG.debug(
-                                                    "Leases could not be revoked and will expire",
-                                                    failure);
-                                            finish.run();
-                                        });
-                            });
+            connection.loop().execute(this::release);
         }
+    }
+
+    private void release() {
+        connection.close();
+        LeaseRevocation revocation = keeper.close();
+        CompletableFuture<Void> stopped = leaders.stopped();
+        if (stopped.isDone()) {
+            revoke(revocation);
+        } else {
+            revocation.postpone();
+            Connection.always(stopped, () -> connection.loop().execute(() -> revoke(revocation)));
+        }
+    }
+
+    private void revoke(LeaseRevocation revocation) {
+        connection.after(CLOSE_TIMEOUT_NANOS, this::finishClosing);
+        Runnable finish = () -> connection.loop().execute(this::finishClosing);
+        Connection.when(
+                revocation.send(),
+                revoked -> finish.run(),
+                failure -> {
+                    LOG.debug("Leases could not be revoked and will expire", failure);
+                    finish.run();
+                });
     }
 
     private void finishClosing() {

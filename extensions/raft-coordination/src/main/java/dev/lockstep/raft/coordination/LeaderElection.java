@@ -60,7 +60,11 @@ public interface LeaderElection {
             return token().isPresent();
         }
 
-        /** Resigns or withdraws, without waiting for the group. */
+        /**
+         * Resigns or withdraws, without blocking. If another thread is running the candidate's
+         * callback, its permit is lost at once, and the successor is elected when that callback has
+         * returned, or after 5 s.
+         */
         @Override
         void close();
     }

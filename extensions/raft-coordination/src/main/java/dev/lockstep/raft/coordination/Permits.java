@@ -169,19 +169,26 @@ final class Permits {
         void lead(Consumer<Permit> elected) {
             work = new Work(Thread.currentThread(), acquisition.lost().copy());
             try {
-                elected.accept(this);
+                if (isHeld()) { // only now, so that a release meanwhile reaches the callback
+                    elected.accept(this);
+                }
             } finally {
                 work = null;
             }
         }
 
         private CompletableFuture<Void> release() {
+            disown();
+            return acquisitions.release(acquisition);
+        }
+
+        /** Tells the holder that the permit is gone, before the group passes it on. */
+        void disown() {
             Work running = work;
-            CompletableFuture<Void> ended = acquisitions.release(acquisition);
+            acquisitions.disown(acquisition);
             if (running != null && !running.thread().equals(Thread.currentThread())) {
                 connection.notifyLoss(running.lost());
             }
-            return ended;
         }
 
         void abandon() {

@@ -27,8 +27,10 @@ final class QueueElection implements LeaderElection {
     private final String queue;
     private final Connection connection;
     private final Permits permits;
+    private final LeaderCallbacks leaders;
 
-    QueueElection(String name, Connection connection, Permits permits) {
+    QueueElection(String name, Connection connection, Permits permits, LeaderCallbacks leaders) {
+        this.leaders = leaders;
         this.name = name;
         this.queue = PermitRequest.ELECTION + name;
         this.connection = connection;
@@ -134,17 +136,21 @@ final class QueueElection implements LeaderElection {
         private final PermitRequest request;
         private final Consumer<Permit> elected;
         private final CompletableFuture<Void> closed = new CompletableFuture<>();
-        private Permits.@Nullable Handle current;
+        private volatile Permits.@Nullable Handle current;
+        private volatile LeaderCallbacks.@Nullable Run latestRun;
 
         StandingCandidate(PermitRequest request, Consumer<Permit> elected) {
             this.request = request;
             this.elected = elected;
         }
 
-        synchronized void enqueue() {
+        void enqueue() {
             if (!closed.isDone() && !connection.isClosed()) {
                 Permits.Handle handle = permits.start(request, null);
                 current = handle;
+                if (closed.isDone()) {
+                    handle.abandon(); // close may have missed it
+                }
                 CallbackSource source = CallbackSource.leadership(name, handle::isHeld);
                 Connection.when(
                         handle.result(),
@@ -154,14 +160,16 @@ final class QueueElection implements LeaderElection {
         }
 
         private void lead(Permits.Handle handle) {
+            LeaderCallbacks.Run run = leaders.begin(name);
+            latestRun = run;
             try {
-                if (handle.isHeld()) {
-                    handle.lead(elected);
-                }
+                handle.lead(elected);
                 Connection.always(handle.ended(), this::enqueue);
             } catch (RuntimeException | Error e) {
                 handle.abandon();
                 failed(e);
+            } finally {
+                run.end();
             }
         }
 
@@ -177,17 +185,26 @@ final class QueueElection implements LeaderElection {
         }
 
         @Override
-        public synchronized OptionalLong token() {
-            return current != null && current.isHeld()
-                    ? OptionalLong.of(current.token())
+        public OptionalLong token() {
+            Permits.Handle handle = current;
+            return handle != null && handle.isHeld()
+                    ? OptionalLong.of(handle.token())
                     : OptionalLong.empty();
         }
 
         @Override
-        public synchronized void close() {
+        public void close() {
             closed.complete(null);
-            if (current != null) {
-                current.abandon();
+            Permits.Handle handle = current;
+            if (handle == null) {
+                return;
+            }
+            handle.disown();
+            LeaderCallbacks.Run run = latestRun; // one that begins later finds the permit gone
+            if (run == null || run.hasEnded() || run.isOnCurrentThread()) {
+                handle.abandon();
+            } else {
+                Connection.always(run.stopped(), handle::abandon);
             }
         }
     }

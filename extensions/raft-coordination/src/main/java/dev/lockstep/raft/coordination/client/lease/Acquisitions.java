@@ -87,6 +87,11 @@ public final class Acquisitions {
         return acquisition.ended;
     }
 
+    /** Ends an acquisition for its holder. The group keeps it until {@link #release}. */
+    public void disown(Acquisition acquisition) {
+        acquisition.released = true;
+    }
+
     /**
      * Turns a granted write lock into a read lock. The future completes when that is committed or
      * the acquisition has ended.

@@ -184,24 +184,13 @@ public final class LeaseKeeper {
         }
     }
 
-    /** Gives up all leases, and makes one attempt to revoke them. Must be called on the loop. */
-    public CompletableFuture<Void> close() {
+    /** Gives up all leases. The group keeps them until the caller sends the result. */
+    public LeaseRevocation close() {
         LeaseChannel open = openChannel();
-        List<Long> ids =
-                leases.values().stream()
-                        .filter(lease -> lease.channel.equals(open))
-                        .map(KeptLease::id)
-                        .toList();
+        List<KeptLease> own =
+                leases.values().stream().filter(lease -> lease.channel.equals(open)).toList();
         List.copyOf(leases.values()).forEach(this::lose);
-        List<CompletableFuture<?>> revocations = new ArrayList<>();
-        if (open != null) {
-            batches(ids, LeaseTable.BATCH_SIZE)
-                    .forEach(batch -> revocations.add(open.propose(LeaseTable.revoke(batch))));
-        }
-        if (channel != null) {
-            CompletableFuture<Void> unused = channel.thenAccept(LeaseChannel::close);
-        }
-        return CompletableFuture.allOf(revocations.toArray(CompletableFuture<?>[]::new));
+        return new LeaseRevocation(connection, own, channel);
     }
 
     public static <T> List<List<T>> batches(List<T> all, int size) {
