@@ -14,7 +14,7 @@ import java.util.concurrent.TimeoutException;
  *
  * <p>On a fork-join thread, a plain future runs queued tasks while it waits, and those tasks then
  * share the thread's locks. Its wait also throws if the pool cannot grow. This one only blocks, and
- * lets the pool add a thread if it can. Derived futures do the same.
+ * lets the pool add a thread, or adds {@link SpareThreads}. Derived futures do the same.
  */
 public class ManagedFuture<T> extends CompletableFuture<T> {
     /** Returns a future with the same outcome, for which the current thread may wait. */
@@ -105,16 +105,20 @@ public class ManagedFuture<T> extends CompletableFuture<T> {
                         return true;
                     }
                 };
+        ForkJoinPool pool = ((ForkJoinWorkerThread) Thread.currentThread()).getPool();
         try {
-            if (((ForkJoinWorkerThread) Thread.currentThread()).getPool().isTerminating()) {
+            if (pool.isTerminating()) {
                 blocker.block(); // such a pool interrupts every managed wait at once
             } else {
                 ForkJoinPool.managedBlock(blocker);
             }
         } catch (RejectedExecutionException poolIsFull) {
-            blocker.block();
+            SpareThreads.await(done, timeoutNanos, pool);
         } finally {
             ended.complete(null);
+        }
+        if (isDone()) {
+            SpareThreads.waitEnded();
         }
     }
 }

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.node;
 
-import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.LeaderBalance;
@@ -378,6 +377,6 @@ public abstract class HostOperations {
     }
 
     <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> operation) {
-        return workers.call(() -> runtime.failStop().call(() -> PlatformThread.call(operation)));
+        return workers.call(() -> runtime.failStop().call(operation));
     }
 }

@@ -289,7 +289,7 @@ final class OpenGroup implements RaftGroup, CallTimer {
 
     @Override
     public CompletableFuture<Void> stopped() {
-        return failStop.call(() -> PlatformThread.call(handle::stopped));
+        return failStop.call(() -> handle.stopped());
     }
 
     @Override

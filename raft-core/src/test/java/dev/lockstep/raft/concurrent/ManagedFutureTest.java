@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -34,6 +36,29 @@ class ManagedFutureTest {
                     pool.execute(() -> future.complete("done"));
                     assertThat(future.join()).isEqualTo("done");
                 });
+    }
+
+    @Test
+    void poolThatCannotGrowStillRunsTheTaskThatAllWaitFor() {
+        ForkJoinPool full =
+                new ForkJoinPool(
+                        1,
+                        ForkJoinPool.defaultForkJoinWorkerThreadFactory,
+                        null,
+                        true,
+                        1,
+                        1,
+                        1,
+                        null,
+                        1,
+                        TimeUnit.MINUTES);
+        List<CompletableFuture<String>> waits =
+                Stream.generate(() -> CompletableFuture.supplyAsync(future::join, full))
+                        .limit(5)
+                        .toList();
+        full.execute(() -> future.complete("done"));
+        assertThat(waits).map(CompletableFuture::join).containsOnly("done");
+        full.shutdown();
     }
 
     @Test

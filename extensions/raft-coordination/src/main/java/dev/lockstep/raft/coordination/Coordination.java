@@ -68,6 +68,7 @@ public final class Coordination implements AutoCloseable {
     private final GroupClient group;
     private final Connection connection;
     private final LeaseKeeper keeper;
+    private final Acquisitions acquisitions;
     private final Permits permits;
     private final CoordinationMetrics metrics;
     private final ConnectionMonitor<ConnectionState> monitor;
@@ -115,11 +116,8 @@ public final class Coordination implements AutoCloseable {
         tokenWaiters = new TokenWaiters(connection);
         OutageLog outage = new OutageLog(connection, reachability(group, host));
         latchWaiters = new LatchWaiters(connection, outage);
-        permits =
-                new Permits(
-                        connection,
-                        new Acquisitions(connection, keeper, builder.leaseTtl, outage),
-                        metrics);
+        acquisitions = new Acquisitions(connection, keeper, builder.leaseTtl, outage);
+        permits = new Permits(connection, acquisitions, metrics);
     }
 
     private Reachability reachability(GroupClient group, @Nullable RaftHost host) {
@@ -347,6 +345,7 @@ public final class Coordination implements AutoCloseable {
         if (stopped.isDone()) {
             revoke(revocation);
         } else {
+            acquisitions.leaveQueues();
             revocation.postpone();
             Connection.always(stopped, () -> connection.loop().execute(() -> revoke(revocation)));
         }

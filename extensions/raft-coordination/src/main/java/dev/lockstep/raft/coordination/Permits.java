@@ -184,8 +184,9 @@ final class Permits {
 
         /** Tells the holder that the permit is gone, before the group passes it on. */
         void disown() {
-            Work running = work;
+            Work before = work; // the callback may return, or begin, meanwhile
             acquisitions.disown(acquisition);
+            Work running = before != null ? before : work;
             if (running != null && !running.thread().equals(Thread.currentThread())) {
                 connection.notifyLoss(running.lost());
             }

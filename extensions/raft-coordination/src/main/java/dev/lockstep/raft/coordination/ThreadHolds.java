@@ -1,5 +1,6 @@
 package dev.lockstep.raft.coordination;
 
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.coordination.QueueLock.Hold;
 import dev.lockstep.raft.coordination.QueueLock.Holder;
 import dev.lockstep.raft.coordination.client.Connection;
@@ -83,7 +84,7 @@ final class ThreadHolds {
 
     /** Returns whether a thread may have locked something that has no hold any more. */
     boolean hasDroppedHoldsOf(Thread thread) {
-        return withDroppedHolds.contains(thread);
+        return PlatformThread.call(() -> withDroppedHolds.contains(thread));
     }
 
     private void scheduleScan() {

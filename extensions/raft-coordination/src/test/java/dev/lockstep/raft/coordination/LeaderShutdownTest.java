@@ -86,6 +86,20 @@ class LeaderShutdownTest {
     }
 
     @Test
+    void closingClientLeavesTheQueuesInWhichItWaits() throws Exception {
+        lead();
+        Permit held = member.lock("other").acquireAsync().join();
+        CompletableFuture<Permit> waiter = leader.lock("other").acquireAsync();
+        leader.lock("sent after the waiter").acquireAsync().join();
+        var unused = leader.closeAsync();
+        toldToStop.join();
+        held.close();
+        assertThat(member.lock("other").acquireAsync().join().isHeld()).isTrue();
+        assertThat(waiter).failsWithin(Duration.ofSeconds(30));
+        assertThat(warnings.lines).isEmpty();
+    }
+
+    @Test
     void closeDoesNotWaitForACallbackThatHasReturned() {
         leader.election("job").join("leader", elected::complete);
         elected.join();

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.group;
 
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
@@ -120,7 +121,11 @@ public final class GroupLifecycle {
         return listeners;
     }
 
-    private synchronized Stages stages() {
+    private Stages stages() {
+        return PlatformThread.call(this::createStages);
+    }
+
+    private synchronized Stages createStages() {
         if (stages == null) {
             stages = new Stages();
         }

@@ -264,11 +264,42 @@ public final class HostGroups {
             boolean managed) {
         RaftOptions groupOptions = options.of(group);
         CommandSchema schema = machine.commandSchema();
-        return PlatformThread.call(
-                () -> start(group, founders, source, machine, managed, groupOptions, schema));
+        StoreMetrics storeMetrics =
+                Wrappers.layer(machine, MeasuredStore.class) instanceof MeasuredStore measured
+                        ? measured.liveStoreMetrics()
+                        : null;
+        Request request =
+                PlatformThread.call(
+                        () ->
+                                register(
+                                        group,
+                                        founders,
+                                        source,
+                                        machine,
+                                        managed,
+                                        groupOptions,
+                                        schema));
+        GroupHandle handle = request.handle();
+        first.metrics().groupOpened(group);
+        if (storeMetrics != null) {
+            first.metrics().storeAttached(group, storeMetrics);
+        }
+        NodeId self = store.identity().node();
+        if (!managed && options.isStandby(self)) {
+            new GroupJoiner(handle, self, MembershipChange.Action.ADD_LEARNER).requestIfEmpty();
+        }
+        PlatformThread.await(
+                () -> {
+                    newGroups.opened(
+                            handle,
+                            source != FounderSource.CONFIGURED || !options.sharesMembership(),
+                            source);
+                    opener.add(request);
+                });
+        return handle;
     }
 
-    private GroupHandle start(
+    private Request register(
             GroupId group,
             List<NodeId> founders,
             FounderSource source,
@@ -283,10 +314,6 @@ public final class HostGroups {
                                 : options.initialVoters(group, founders));
         String description = schema == null ? "" : schema.description();
         long codeHash = schema == null ? 0 : schema.codeHash();
-        StoreMetrics storeMetrics =
-                Wrappers.layer(machine, MeasuredStore.class) instanceof MeasuredStore measured
-                        ? measured.liveStoreMetrics()
-                        : null;
         GroupHandle handle;
         LoopPlacement.Assignment assignment;
         long seed;
@@ -356,28 +383,16 @@ public final class HostGroups {
             machines.opened(handle);
             noLongerMember.remove(group);
         }
-        first.metrics().groupOpened(group);
-        if (storeMetrics != null) {
-            first.metrics().storeAttached(group, storeMetrics);
-        }
-        NodeId self = store.identity().node();
-        if (!managed && options.isStandby(self)) {
-            new GroupJoiner(handle, self, MembershipChange.Action.ADD_LEARNER).requestIfEmpty();
-        }
-        newGroups.opened(
-                handle, source != FounderSource.CONFIGURED || !options.sharesMembership(), source);
-        opener.add(
-                new Request(
-                        group,
-                        voters,
-                        managed ? FounderSource.MANAGED : source,
-                        nodes,
-                        machine,
-                        handle,
-                        assignment.snapshot,
-                        seed,
-                        false));
-        return handle;
+        return new Request(
+                group,
+                voters,
+                managed ? FounderSource.MANAGED : source,
+                nodes,
+                machine,
+                handle,
+                assignment.snapshot,
+                seed,
+                false);
     }
 
     private boolean servesItsGroups() {
@@ -405,6 +420,10 @@ public final class HostGroups {
      * @param evenIfMember whether to delete it even if it is still a member
      */
     public CompletableFuture<Void> remove(GroupId group, boolean evenIfMember) {
+        return PlatformThread.call(() -> startRemoval(group, evenIfMember));
+    }
+
+    private CompletableFuture<Void> startRemoval(GroupId group, boolean evenIfMember) {
         GroupHandle closing;
         LoopPlacement.Assignment assignment;
         GroupRemoval removal;

@@ -15,9 +15,11 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.EventLoop;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -49,6 +51,10 @@ public final class Acquisitions {
     private final Map<Long, Acquisition> active = new ConcurrentSkipListMap<>();
 
     private final NavigableSet<Long> unanswered = new TreeSet<>();
+
+    /** The waiters that have failed because the client closed. Revoking the lease removes them. */
+    private final List<Acquisition> leftInQueues = new ArrayList<>();
+
     private long nextSequence = 1;
     private @Nullable KeptLease lease;
     private boolean granting;
@@ -85,6 +91,20 @@ public final class Acquisitions {
         acquisition.released = true;
         connection.dispatch(() -> withdraw(acquisition));
         return acquisition.ended;
+    }
+
+    /**
+     * Makes one attempt to withdraw the waiters of a closed client that keeps its lease for now.
+     * They would otherwise be granted what nobody uses. Must be called on the loop.
+     */
+    public void leaveQueues() {
+        for (Acquisition waiter : leftInQueues) {
+            KeptLease under = Objects.requireNonNull(waiter.lease);
+            var unused =
+                    under.channel.propose(
+                            PermitTable.release(under.id(), waiter.sequence, floor()));
+        }
+        leftInQueues.clear();
     }
 
     /** Ends an acquisition for its holder. The group keeps it until {@link #release}. */
@@ -431,6 +451,9 @@ public final class Acquisitions {
         unanswered.remove(acquisition.sequence);
         KeptLease under = acquisition.lease;
         if (under == null || connection.isClosed()) {
+            if (under != null && acquisition.token == 0) {
+                leftInQueues.add(acquisition);
+            }
             end(acquisition);
         } else {
             giveUpPermits(
