@@ -12,11 +12,11 @@ import java.util.concurrent.locks.Lock;
  *
  * <p>A holder that is paused or cut off loses the lock, as does one that is revoked, exceeds a
  * maximum hold time, or {@linkplain Coordination.Builder#releaseLocksOfEndedThreads ends} without
- * unlocking or using the token. Pass {@link #token} to the protected resource, and have it refuse
- * tokens below the highest that it has seen. After a loss, {@link #unlock} and {@link #token} throw
- * {@link LockLostException} until the thread has unlocked as often as it locked. If it tries to
- * lock before then, the first attempt throws too, and later ones acquire again, with a new token
- * and a hold count of 1.
+ * unlocking or using the token. Store {@link #token} in the protected resource before reading from
+ * it, and have the resource refuse tokens below the highest that it has stored. After a loss,
+ * {@link #unlock} and {@link #token} throw {@link LockLostException} until the thread has unlocked
+ * as often as it locked. If it tries to lock before then, the first attempt throws too, and later
+ * ones acquire again, with a new token and a hold count of 1.
  *
  * <p>An acquisition that times out, is interrupted or fails never leaves the lock held.
  * Acquisitions wait through outages, and throw {@link NotDone} if the client or its group is closed

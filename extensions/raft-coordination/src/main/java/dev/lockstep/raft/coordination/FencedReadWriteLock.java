@@ -15,9 +15,10 @@ import java.util.concurrent.locks.ReadWriteLock;
  * tryLock} throw {@link IllegalMonitorStateException}, and the read lock stays held. A {@link
  * Permit} belongs to no thread, so it always queues, also behind its caller's other holds.
  *
- * <p>The protected resource should refuse a write whose token is below the highest that it has
- * seen, and a read whose token is below that of the latest write. Lost leases have the effects that
- * {@link FencedLock} describes. Acquisitions are refused until all members support this lock.
+ * <p>Readers and writers should store their token in the protected resource before they read. The
+ * resource should refuse a write whose token is below the highest that it has stored, and a read
+ * whose token is below that of the latest writer. Lost leases have the effects that {@link
+ * FencedLock} describes. Acquisitions are refused until all members support this lock.
  */
 public interface FencedReadWriteLock extends ReadWriteLock {
     /**
