@@ -18,9 +18,12 @@ import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.node.Subscription;
 import java.time.Duration;
 import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /** The samples of the map and counter guides. */
 final class SharedData {
@@ -64,10 +67,25 @@ final class SharedData {
     }
 
     static Subscription follow(
-            DistributedMap config, Consumer<KeyValue> load, Consumer<MapChange> update) {
+            DistributedMap config, Map<String, String> copy, Consumer<MapChange> update) {
         Listing current = config.list("db/");
-        current.entries().forEach(load);
+        copy.keySet().retainAll(current.texts().keySet());
+        copy.putAll(current.texts());
         Subscription watch = config.watch("db/", current.revision(), update);
+        return watch;
+    }
+
+    static Subscription resume(
+            DistributedMap config,
+            long savedRevision,
+            Consumer<MapChange> work,
+            LongConsumer saveRevision) {
+        Consumer<MapChange> listener =
+                change -> {
+                    work.accept(change);
+                    saveRevision.accept(change.revision());
+                };
+        Subscription watch = config.watch("db/", savedRevision, listener);
         return watch;
     }
 
@@ -76,12 +94,31 @@ final class SharedData {
         return invoice;
     }
 
-    static boolean awaitImport(Coordination coordination, int workers) throws InterruptedException {
-        DistributedCountDownLatch loaded = coordination.countDownLatch("import");
-        loaded.trySetCount(workers); // false unless the count is zero
-        loaded.countDown(); // in each worker
-        boolean finished = loaded.await(Duration.ofMinutes(5));
+    static boolean awaitImport(
+            Coordination coordination, int workers, Consumer<String> startWorkers, Duration timeout)
+            throws InterruptedException {
+        String run = "import/" + UUID.randomUUID();
+        DistributedCountDownLatch loaded = coordination.countDownLatch(run);
+        loaded.trySetCount(workers);
+        startWorkers.accept(run); // each ends with coordination.countDownLatch(run).countDown()
+        boolean finished = loaded.await(timeout);
         return finished;
+    }
+
+    static void reportDone(Coordination coordination, String run, String worker) {
+        coordination.map("done").put(run + "/" + worker, "", Duration.ofDays(1));
+    }
+
+    static Subscription whenAllDone(
+            Coordination coordination, String run, int workers, CompletableFuture<Void> finished) {
+        Consumer<Listing> check =
+                done -> {
+                    if (done.entries().size() == workers) {
+                        finished.complete(null);
+                    }
+                };
+        Subscription progress = coordination.map("done").observe(run + "/", check);
+        return progress;
     }
 
     static void deleteImports(Coordination coordination, BiConsumer<String, Integer> report) {

@@ -19,7 +19,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Internal retries never count down twice. Calls fail with {@link NotDone} or {@link
  * OutcomeUnknown}, and are refused until all members support latches. The count belongs to no
- * lease: it stays as it is if a participant dies, and takes space until {@link #delete}.
+ * lease: it stays as it is if a participant dies, and takes space until {@link #delete}. Give each
+ * run of a job its own name. A participant that is repeated counts down again; to count it once,
+ * let it write its own key in a {@link DistributedMap} instead.
  */
 public final class DistributedCountDownLatch {
     private final Connection connection;

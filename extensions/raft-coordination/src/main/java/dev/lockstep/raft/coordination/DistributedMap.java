@@ -206,9 +206,9 @@ public final class DistributedMap {
      * duplicate. The watch continues through outages.
      *
      * @param listener runs on a callback thread, for one change at a time, and may block
-     * @return the watch, whose index is the revision from which to resume. It ends with {@link
-     *     EventsCompacted} if the changes are no longer retained or the group has another history,
-     *     or with the listener's exception
+     * @return the watch, whose index is the revision from which to resume, unless the listener has
+     *     handed work to another thread. It ends with {@link EventsCompacted} if the changes are no
+     *     longer retained or the group has another history, or with the listener's exception
      */
     public Subscription watch(String prefix, long afterRevision, Consumer<MapChange> listener) {
         if (afterRevision < 0) {
