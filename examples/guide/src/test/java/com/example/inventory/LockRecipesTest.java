@@ -10,6 +10,7 @@ import dev.lockstep.raft.coordination.LockLostException;
 import dev.lockstep.raft.coordination.inspect.LockKind;
 import java.time.Duration;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import org.junit.jupiter.api.AutoClose;
@@ -24,15 +25,18 @@ class LockRecipesTest {
 
     @Test
     void holderThatPausesAfterItsReadCannotOverwriteItsSuccessor() {
+        AtomicBoolean overtaken = new AtomicBoolean();
         LongConsumer paused =
                 token -> {
                     FencedStock.Access stale = readApples(token);
                     host.revoke(LockKind.LOCK, "restock", token);
                     Locks.restock(host.member(), next -> overtake(stale, next));
+                    overtaken.set(true); // the failure of unlock() would hide that of an assertion
                 };
 
         assertThatThrownBy(() -> Locks.restock(host.client(), paused))
                 .isInstanceOf(LockLostException.class);
+        assertThat(overtaken).isTrue();
         assertThat(stock.applesSold()).isEqualTo(1);
     }
 
