@@ -14,24 +14,34 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 
-/** A counter whose state is in an H2 database. */
+/** A counter whose state is in an SQLite database. */
 final class SqlCounter implements DurableStateMachine, AutoCloseable {
     private final Connection db;
-    private final Connection checkpoints;
 
-    /** Takes two connections to one database. Call {@link #close} after the group has stopped. */
-    SqlCounter(Connection db, Connection checkpoints) throws SQLException {
+    /** Takes the only connection to a database. Call {@link #close} after the group has stopped. */
+    SqlCounter(Connection db) throws SQLException {
+        String product = db.getMetaData().getDatabaseProductName();
+        if (!product.equals("SQLite")) {
+            throw new SQLException("the counter needs SQLite, not " + product);
+        }
         this.db = db;
-        this.checkpoints = checkpoints;
-        db.setAutoCommit(false);
-        execute(db, "CREATE TABLE IF NOT EXISTS counter (id INT PRIMARY KEY, n BIGINT)");
-        execute(db, "CREATE TABLE IF NOT EXISTS notes (k BIGINT PRIMARY KEY, v VARBINARY)");
+        execute("PRAGMA locking_mode = EXCLUSIVE");
+        execute("PRAGMA journal_mode = WAL");
+        execute("PRAGMA synchronous = FULL");
+        execute("PRAGMA fullfsync = ON"); // macOS needs it for durability
+        execute("CREATE TABLE IF NOT EXISTS counter (id INTEGER PRIMARY KEY, n INTEGER)");
+        execute("CREATE TABLE IF NOT EXISTS notes (k INTEGER PRIMARY KEY, v BLOB)");
+        execute("BEGIN");
     }
 
     @Override
     public List<Note> open() throws IOException {
-        execute(db, "ROLLBACK");
+        execute("ROLLBACK");
+        // A killed process may have written its last commit without syncing it.
+        execute("PRAGMA wal_checkpoint(TRUNCATE)");
+        execute("BEGIN");
         try (Statement select = db.createStatement();
                 ResultSet rows = select.executeQuery("SELECT k, v FROM notes")) {
             List<Note> notes = new ArrayList<>();
@@ -49,24 +59,25 @@ final class SqlCounter implements DurableStateMachine, AutoCloseable {
         for (Note note : notes) {
             Payload value = note.value();
             if (value == null) {
-                execute(db, "DELETE FROM notes WHERE k = ?", note.key());
+                execute("DELETE FROM notes WHERE k = ?", note.key());
             } else {
-                execute(db, "MERGE INTO notes VALUES (?, ?)", note.key(), value.toByteArray());
+                execute("REPLACE INTO notes VALUES (?, ?)", note.key(), value.toByteArray());
             }
         }
-        execute(db, "COMMIT");
+        execute("COMMIT");
+        execute("BEGIN");
     }
 
     @Override
-    public void sync() { // runs on another thread, so it has its own connection
-        execute(checkpoints, "CHECKPOINT SYNC");
+    public void sync() {
+        // With synchronous = FULL, each commit is durable when it returns.
     }
 
     @Override
     public void clear() {
-        execute(db, "DELETE FROM counter");
-        execute(db, "DELETE FROM notes");
-        execute(db, "COMMIT");
+        execute("DELETE FROM counter");
+        execute("DELETE FROM notes");
+        commit(List.of());
     }
 
     @Override
@@ -83,6 +94,11 @@ final class SqlCounter implements DurableStateMachine, AutoCloseable {
     }
 
     @Override
+    public OptionalLong stateHash() { // lets replicas detect that they differ
+        return OptionalLong.of(load());
+    }
+
+    @Override
     public SnapshotSource snapshot() {
         long value = load();
         return out -> out.writeLong(value);
@@ -95,9 +111,7 @@ final class SqlCounter implements DurableStateMachine, AutoCloseable {
 
     @Override
     public void close() throws SQLException {
-        try (checkpoints) {
-            db.close();
-        }
+        db.close();
     }
 
     private long load() {
@@ -110,11 +124,11 @@ final class SqlCounter implements DurableStateMachine, AutoCloseable {
     }
 
     private void store(long value) {
-        execute(db, "MERGE INTO counter VALUES (1, ?)", value);
+        execute("REPLACE INTO counter VALUES (1, ?)", value);
     }
 
-    private static void execute(Connection connection, String sql, Object... parameters) {
-        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+    private void execute(String sql, Object... parameters) {
+        try (PreparedStatement statement = db.prepareStatement(sql)) {
             for (int i = 0; i < parameters.length; i++) {
                 statement.setObject(i + 1, parameters[i]);
             }

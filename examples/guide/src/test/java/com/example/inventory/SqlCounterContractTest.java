@@ -11,12 +11,12 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-@DisabledOnOs(value = OS.WINDOWS, disabledReason = "H2's lock keeps its file from being copied")
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "SQLite's lock keeps its file from being copied")
 class SqlCounterContractTest extends DurableStateMachineContract {
     @Override
     protected DurableStateMachine machine(Path directory) throws SQLException {
-        String url = "jdbc:h2:" + directory.resolve("counter");
-        return new SqlCounter(DriverManager.getConnection(url), DriverManager.getConnection(url));
+        String url = "jdbc:sqlite:" + directory.resolve("counter.db");
+        return new SqlCounter(DriverManager.getConnection(url));
     }
 
     @Override
