@@ -3,9 +3,9 @@ package com.example.inventory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.example.crash.NoNetwork;
 import com.example.inventory.JobQueue.Cancel;
 import com.example.inventory.JobQueue.Event;
-import com.example.inventory.JobQueue.EventId;
 import com.example.inventory.JobQueue.Events;
 import com.example.inventory.JobQueue.Job;
 import com.example.inventory.JobQueue.JobKey;
@@ -13,15 +13,9 @@ import com.example.inventory.JobQueue.Jobs;
 import com.example.inventory.JobQueue.ListJobs;
 import com.example.inventory.JobQueue.ListOutbox;
 import com.example.inventory.JobQueue.Submit;
-import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.Backup;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
-import dev.lockstep.raft.spi.Envelope;
-import dev.lockstep.raft.spi.EventLoop;
-import dev.lockstep.raft.spi.HostIdentity;
-import dev.lockstep.raft.spi.Peers;
-import dev.lockstep.raft.spi.Transport;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.storage.tools.Main;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
@@ -41,10 +35,10 @@ class JobQueueTest {
     @TempDir Path root;
 
     /** An outside system that ignores an ID that it has seen. */
-    private final Map<EventId, String> received = new LinkedHashMap<>();
+    private final Map<String, String> received = new LinkedHashMap<>();
 
-    private void receive(Event event) {
-        received.putIfAbsent(event.id(), event.job().key().name());
+    private void receive(String id, Job job) {
+        received.putIfAbsent(id, job.key().name());
     }
 
     private static void submit(RaftGroup group, String tenant, String name, int delaySeconds) {
@@ -81,7 +75,7 @@ class JobQueueTest {
                     .containsExactlyElementsOf(keys.stream().map(JobKey::name).toList());
             assertThat(received.keySet())
                     .as("one command released several jobs")
-                    .anyMatch(id -> id.number() > 0);
+                    .anyMatch(id -> id.endsWith("/1"));
             assertThat(outbox(group)).isEmpty();
         }
     }
@@ -96,23 +90,45 @@ class JobQueueTest {
             submit(first, "a", "postponed", 3600);
             jobs.skipToNextDeadline();
 
-            List<Event> sent = new ArrayList<>();
+            List<String> sent = new ArrayList<>();
             String leader = jobs.leader();
             new OutboxRelay(
                             first,
-                            event -> {
-                                sent.add(event);
+                            (id, job) -> {
+                                sent.add(id);
+                                receive(id, job);
                                 cluster.kill(leader);
                             })
                     .run();
             jobs.onLeader().awaitReady().join();
             cluster.nodes().stream()
                     .filter(node -> !node.equals(leader))
-                    .forEach(node -> new OutboxRelay(jobs.on(node), sent::add).run());
+                    .forEach(
+                            node ->
+                                    new OutboxRelay(jobs.on(node), (id, job) -> sent.add(id))
+                                            .run());
 
             assertThat(sent).hasSize(2).containsOnly(sent.get(0));
-            assertThat(sent.get(0).job().key().name()).isEqualTo("due");
+            assertThat(received.values()).containsExactly("due");
             assertThat(outbox(jobs.onLeader())).isEmpty();
+        }
+    }
+
+    @Test
+    void groupsWithTheSamePositionsDeliverDifferentIds() {
+        try (RaftCluster cluster = RaftCluster.simulated(1, 1)) {
+            List<RaftGroup> groups = new ArrayList<>();
+            for (String name : List.of("east", "west")) {
+                RaftGroup group = cluster.openDurable(name, JobQueue::new).onLeader();
+                submit(group, "a", name, 0);
+                cluster.pass(Duration.ofSeconds(1));
+                groups.add(group);
+            }
+            assertThat(outbox(groups.get(0)).get(0).id())
+                    .isEqualTo(outbox(groups.get(1)).get(0).id());
+
+            groups.forEach(group -> new OutboxRelay(group, this::receive).run());
+            assertThat(received.values()).containsExactly("east", "west");
         }
     }
 
@@ -164,26 +180,5 @@ class JobQueueTest {
                 .storage(FileStorage.in(root.resolve(cluster)).withSegmentBytes(64 << 10))
                 .transport(new NoNetwork())
                 .start();
-    }
-
-    private static final class NoNetwork implements Transport {
-        @Override
-        public void start(HostIdentity identity, Peers peers, Receiver receiver) {}
-
-        @Override
-        public EventLoop loop() {
-            return null;
-        }
-
-        @Override
-        public boolean send(NodeId to, Envelope envelope) {
-            return false;
-        }
-
-        @Override
-        public void flush() {}
-
-        @Override
-        public void close() {}
     }
 }
