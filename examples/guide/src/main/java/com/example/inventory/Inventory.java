@@ -38,7 +38,10 @@ final class Inventory
     record Reservation(String item, int amount, long expiresMillis) {}
 
     /** All reservations last equally long, so the oldest one expires first. */
-    record State(Map<String, Long> stock, Map<String, Reservation> reservations) {}
+    record State(
+            Map<String, Long> stock,
+            Map<String, Reservation> reservations,
+            Map<String, String> soldItemByOrder) {}
 
     static final Codecs<Change, Count, Result> CODECS =
             JsonCodecs.of(Change.class, Count.class, Result.class);
@@ -46,7 +49,7 @@ final class Inventory
     private static final long RESERVATION_MILLIS = 30_000;
 
     Inventory() {
-        super(CODECS, State.class, new State(Map.of(), new LinkedHashMap<>()));
+        super(CODECS, State.class, new State(Map.of(), new LinkedHashMap<>(), Map.of()));
     }
 
     @Override
@@ -65,8 +68,7 @@ final class Inventory
         } else if (change instanceof Reserve reserve) {
             return reserve(reserve, nowMillis + RESERVATION_MILLIS);
         } else if (change instanceof Confirm confirm) {
-            Reservation sold = state().reservations().remove(confirm.order());
-            return sold == null ? Rejected.NOT_RESERVED : read(new Count(sold.item()));
+            return confirm(confirm.order());
         }
         return new Available(0); // no client waits for an Expire
     }
@@ -81,7 +83,8 @@ final class Inventory
     }
 
     private Result reserve(Reserve reserve, long expiresMillis) {
-        if (state().reservations().containsKey(reserve.order())) {
+        if (state().reservations().containsKey(reserve.order())
+                || state().soldItemByOrder().containsKey(reserve.order())) {
             return Rejected.ALREADY_RESERVED;
         }
         Result result = add(reserve.item(), -reserve.amount());
@@ -90,6 +93,15 @@ final class Inventory
             state().reservations().put(reserve.order(), reservation);
         }
         return result;
+    }
+
+    private Result confirm(String order) {
+        Reservation reservation = state().reservations().remove(order);
+        if (reservation != null) {
+            state().soldItemByOrder().put(order, reservation.item());
+        }
+        String item = state().soldItemByOrder().get(order); // a repetition finds it too
+        return item == null ? Rejected.NOT_RESERVED : read(new Count(item));
     }
 
     private void expire(long nowMillis) {

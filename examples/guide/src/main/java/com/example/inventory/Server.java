@@ -27,7 +27,7 @@ public final class Server {
     private final TypedClient<Inventory.Change, Inventory.Count, Inventory.Result> inventory;
     private final RenewingSession<Inventory.Change, Inventory.Result> session;
 
-    private Server(RaftGroup group) {
+    Server(RaftGroup group) {
         inventory = group.typed(Inventory.CODECS);
         session = inventory.renewingSession();
     }
@@ -51,7 +51,7 @@ public final class Server {
         System.out.println(config.node() + " is ready on port " + port);
     }
 
-    private void handle(HttpExchange exchange) throws IOException {
+    void handle(HttpExchange exchange) throws IOException {
         String name = exchange.getRequestURI().getPath().substring(1);
         String order = exchange.getRequestURI().getQuery();
         String body = new String(exchange.getRequestBody().readNBytes(64), UTF_8);
