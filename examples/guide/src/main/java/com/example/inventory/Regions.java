@@ -26,8 +26,10 @@ final class Regions {
 
     /** Call it on an old host, once the new one has opened the region. */
     static CompletableFuture<?> move(RaftGroup region, String from, String to) {
-        return region.changeMembers(MembershipChange.builder().addVoter(to).remove(from).build())
-                .thenCompose(made -> region.awaitVoter(NodeId.of(to)));
+        MembershipChange removal = MembershipChange.builder().remove(from).build();
+        return region.changeMembers(MembershipChange.builder().addVoter(to).build())
+                .thenCompose(added -> region.awaitVoter(NodeId.of(to)))
+                .thenCompose(voting -> region.changeMembers(removal));
     }
 
     static CompletableFuture<Long> importStock(
