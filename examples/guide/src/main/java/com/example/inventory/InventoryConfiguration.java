@@ -1,5 +1,6 @@
 package com.example.inventory;
 
+import dev.lockstep.raft.node.RenewingSession;
 import dev.lockstep.raft.node.TypedClient;
 import dev.lockstep.raft.spring.RaftGroups;
 import org.springframework.context.annotation.Bean;
@@ -13,8 +14,13 @@ class InventoryConfiguration {
         return new Inventory();
     }
 
-    @Bean // inject this, and call stock.propose(new Add("apple", 5))
+    @Bean // inject this, and call stock.read(new Count("apple"))
     TypedClient<Inventory.Change, Inventory.Count, Inventory.Result> stock(RaftGroups groups) {
         return groups.get("inventory").typed(Inventory.CODECS);
+    }
+
+    @Bean // inject this, and call changes.propose(new Add("apple", 5))
+    RenewingSession<Inventory.Change, Inventory.Result> changes(RaftGroups groups) {
+        return groups.get("inventory").typed(Inventory.CODECS).renewingSession();
     }
 }
