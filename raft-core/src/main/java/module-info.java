@@ -58,7 +58,8 @@ module dev.lockstep.raft.core {
             dev.lockstep.raft.storage.tools,
             dev.lockstep.raft.testkit;
     exports dev.lockstep.raft.runtime.session to
-            dev.lockstep.raft.client;
+            dev.lockstep.raft.client,
+            dev.lockstep.raft.shards;
     exports dev.lockstep.raft.runtime.subscription to
             dev.lockstep.raft.coordination,
             dev.lockstep.raft.spring;

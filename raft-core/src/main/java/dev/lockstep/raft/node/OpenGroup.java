@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.QuotaUse;
@@ -18,7 +19,7 @@ import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.proposal.TimerValidation;
-import dev.lockstep.raft.runtime.request.CallTimer;
+import dev.lockstep.raft.runtime.request.CallResources;
 import dev.lockstep.raft.runtime.turn.CoreLoop;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -32,11 +33,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Adapts the runtime's handle of an open group to the public API. */
-final class OpenGroup implements RaftGroup, CallTimer {
+final class OpenGroup implements RaftGroup, CallResources {
     private final GroupHandle handle;
     private final HostIdentity identity;
     private final FailStop failStop;
@@ -66,11 +66,29 @@ final class OpenGroup implements RaftGroup, CallTimer {
 
     @Override
     public Runnable runAfter(long delayNanos, Runnable task) {
-        Executor callbacks = handle.context().callbacks();
         CoreLoop loop = handle.context().coreLoop();
-        EventLoop.Cancellation timer =
-                loop.at(loop.clock().nanoTime() + delayNanos, () -> callbacks.execute(task));
+        EventLoop.Cancellation timer = loop.at(loop.clock().nanoTime() + delayNanos, task);
         return () -> loop.loop().execute(timer::cancel);
+    }
+
+    @Override
+    public @Nullable NotDone admit(int payloadBytes) {
+        return handle.admitWaiting(payloadBytes);
+    }
+
+    @Override
+    public void readmit(int payloadBytes) {
+        handle.countWaiting(1, payloadBytes);
+    }
+
+    @Override
+    public void release(int payloadBytes) {
+        handle.countWaiting(-1, payloadBytes);
+    }
+
+    @Override
+    public void execute(Runnable callback) {
+        handle.context().callbacks().execute(callback);
     }
 
     @Override

@@ -1,10 +1,13 @@
 package dev.lockstep.raft.node;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionExpired;
 import dev.lockstep.raft.model.SessionId;
+import dev.lockstep.raft.model.Stamped;
+import dev.lockstep.raft.spi.ReadLevel;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -50,6 +53,32 @@ public interface RaftSession extends AutoCloseable {
      * @return a future that completes with the state machine's response
      */
     CompletableFuture<Payload> propose(Payload command);
+
+    /**
+     * Replicates a command like {@link #propose}, and also returns a log index at or after it. Pass
+     * the index to {@link ReadLevel#sequential} to read your own write on any replica. The default
+     * refuses the command, so a wrapper around another session should forward this method.
+     *
+     * @since 0.10
+     */
+    default CompletableFuture<Stamped> proposeStamped(Payload command) {
+        return ManagedFuture.failed(
+                new NotDone(NotDone.Reason.REFUSED, getClass() + " must override proposeStamped"));
+    }
+
+    /**
+     * Leaves the session open in the group, for {@link GroupClient#proposeOnce} in this process or
+     * a later one. This object then refuses commands and sends no keepalives, and closing it or its
+     * client no longer ends the session. The session expires {@code sessionTimeout} after its last
+     * command.
+     *
+     * @return the session's ID
+     * @throws UnsupportedOperationException by default, so a wrapper should forward this method
+     * @since 0.10
+     */
+    default SessionId detach() {
+        throw new UnsupportedOperationException(getClass() + " must override detach");
+    }
 
     /** Refuses further commands, and ends the session once its pending commands have finished. */
     @Override

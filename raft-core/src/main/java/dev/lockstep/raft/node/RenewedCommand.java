@@ -6,31 +6,52 @@ import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.runtime.request.GuardedFuture;
 import dev.lockstep.raft.spi.Abandonable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One command of a {@link RenewingSession}. It waits for several calls in turn, and its future has
- * the deadlock check of the latest. The fields that are not final or volatile are guarded by its
- * {@link SessionRenewal}.
+ * the deadlock check of the latest. The fields that are not final or volatile belong to the thread
+ * that sends it, and otherwise to the steps of its {@link SessionRenewal}.
+ *
+ * @param <A> the session's response
+ * @param <R> the application's result
  */
-final class RenewedCommand<R> implements GuardedFuture.Call {
+final class RenewedCommand<A, R> implements GuardedFuture.Call {
+    /** How commands are sent, and their responses decoded. */
+    record Form<A, R>(
+            BiFunction<RaftSession, Payload, CompletableFuture<A>> send, Function<A, R> decode) {}
+
     final long order;
     final long deadlineNanos;
     final CompletableFuture<R> result;
+
     private final SessionRenewal renewal;
-    private final Function<Payload, R> decode;
-    private volatile GuardedFuture.@Nullable Call awaited;
+    private final Form<A, R> form;
+    private volatile GuardedFuture.@Nullable Call attempt;
+
+    /** Completes the future. Set once the outcome waits for a callback thread. */
+    volatile @Nullable Runnable delivery;
+
+    /** Whether its last attempt has an outcome. */
+    volatile boolean hasEnded;
 
     /** Emptied at the end, because the caller may keep the future, which refers to this. */
     Payload payload;
 
-    /** Why the last attempt did not run the command. */
+    long sentNanos;
+
+    /** Restores the caller's trace context. Null unless the command has waited. */
+    @Nullable Executor context;
+
+    /** Why the last attempt or opening did not run the command. */
     @Nullable NotDone refusal;
 
-    /** Null if the command has not needed a timer. */
-    @Nullable Runnable cancelTimer;
+    /** Whether the command was sent in a session that has expired. */
+    boolean moved;
 
     /**
      * Creates a command.
@@ -42,28 +63,23 @@ final class RenewedCommand<R> implements GuardedFuture.Call {
             long order,
             Payload payload,
             long deadlineNanos,
-            Function<Payload, R> decode,
-            CompletableFuture<?> opening) {
+            Form<A, R> form,
+            @Nullable CompletableFuture<?> opening) {
         this.renewal = renewal;
         this.order = order;
         this.payload = payload;
         this.deadlineNanos = deadlineNanos;
-        this.decode = decode;
-        awaited = GuardedFuture.callOf(opening);
-        result = awaited == null ? opening.newIncompleteFuture() : GuardedFuture.of(this);
+        this.form = form;
+        result =
+                opening == null || opening instanceof GuardedFuture
+                        ? GuardedFuture.of(this)
+                        : opening.newIncompleteFuture();
     }
 
-    void dependOn(CompletableFuture<?> future) {
-        GuardedFuture.Call call = GuardedFuture.callOf(future);
-        if (call != null) {
-            awaited = call;
-        }
-    }
-
-    CompletableFuture<Payload> sendIn(RaftSession session) {
+    CompletableFuture<A> sendIn(RaftSession session) {
         try {
-            CompletableFuture<Payload> sent = session.propose(payload);
-            dependOn(sent);
+            CompletableFuture<A> sent = form.send().apply(session, payload);
+            attempt = GuardedFuture.callOf(sent);
             Abandonable.link(sent, result);
             return sent;
         } catch (RuntimeException e) { // from an application's wrapper
@@ -71,35 +87,46 @@ final class RenewedCommand<R> implements GuardedFuture.Call {
         }
     }
 
-    void complete(Payload response) {
+    void waitAgain() {
+        attempt = null;
+    }
+
+    void complete(A response) {
+        delivery = null;
         try {
-            result.complete(decode.apply(response));
+            result.complete(form.decode().apply(response));
         } catch (RaftException e) {
             result.completeExceptionally(e);
         }
     }
 
+    GuardedFuture.@Nullable Call attempt() {
+        return attempt;
+    }
+
+    private GuardedFuture.@Nullable Call awaited() {
+        GuardedFuture.Call own = attempt;
+        return own != null ? own : renewal.awaited();
+    }
+
     @Override
     public boolean mayNeedCurrentThread() {
-        GuardedFuture.Call call = awaited;
+        GuardedFuture.Call call = awaited();
         return call != null && call.mayNeedCurrentThread();
     }
 
     @Override
     public @Nullable IllegalStateException deadlock() {
-        GuardedFuture.Call call = awaited;
-        return call == null ? null : call.deadlock();
+        GuardedFuture.Call call = awaited();
+        return call == null || delivery != null ? null : call.deadlock();
     }
 
     @Override
     public void helpDeliver() {
         renewal.helpDeliver(this);
-    }
-
-    void helpAwaitedCall() {
-        GuardedFuture.Call call = awaited;
-        if (call != null) {
-            call.helpDeliver();
+        Runnable queued = delivery;
+        if (queued != null) {
+            queued.run();
         }
     }
 

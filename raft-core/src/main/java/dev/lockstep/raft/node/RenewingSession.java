@@ -2,8 +2,10 @@ package dev.lockstep.raft.node;
 
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionExpired;
+import dev.lockstep.raft.model.Stamped;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -21,18 +23,27 @@ import java.util.function.Function;
 public final class RenewingSession<C, R> implements AutoCloseable {
     private final SessionRenewal renewal;
     private final Function<C, Payload> encode;
-    private final Function<Payload, R> decode;
+    private final RenewedCommand.Form<Payload, R> plain;
+    private final RenewedCommand.Form<Stamped, TypedClient.StampedResult<R>> stamped;
 
     RenewingSession(GroupClient group, Function<C, Payload> encode, Function<Payload, R> decode) {
         this.renewal = new SessionRenewal(group);
         this.encode = encode;
-        this.decode = decode;
+        plain = new RenewedCommand.Form<>(RaftSession::propose, decode);
+        stamped =
+                new RenewedCommand.Form<>(
+                        RaftSession::proposeStamped,
+                        result ->
+                                new TypedClient.StampedResult<>(
+                                        result.index(), decode.apply(result.answer())));
     }
 
     /**
      * Replicates a command like {@link RaftSession#propose}. The commands of one thread that
-     * succeed are applied in the order of its calls. Opening a session counts towards the group's
-     * {@linkplain GroupClient#callTimeout timeout}.
+     * succeed are applied in the order of its calls. A command waits, within the group's
+     * {@linkplain GroupClient#callTimeout timeout}, while the session opens or has {@code
+     * maxSessionAnswers} commands in flight. It then counts among the group's pending calls, and
+     * fails with {@link Overloaded} if there are too many.
      *
      * <p>If the session expires, a command that certainly did not run moves to the next one, unless
      * a later command may have run. A command that may have run is never sent in another session.
@@ -50,7 +61,17 @@ public final class RenewingSession<C, R> implements AutoCloseable {
      * @return a future that completes with the state machine's response
      */
     public CompletableFuture<R> propose(C command) {
-        return renewal.propose(Objects.requireNonNull(encode.apply(command), "command"), decode);
+        return renewal.propose(Objects.requireNonNull(encode.apply(command), "command"), plain);
+    }
+
+    /**
+     * Replicates a command like {@link #propose}, and also returns an index like {@link
+     * RaftSession#proposeStamped}.
+     *
+     * @since 0.10
+     */
+    public CompletableFuture<TypedClient.StampedResult<R>> proposeStamped(C command) {
+        return renewal.propose(Objects.requireNonNull(encode.apply(command), "command"), stamped);
     }
 
     /** Refuses further commands, and ends the session once its pending commands have finished. */

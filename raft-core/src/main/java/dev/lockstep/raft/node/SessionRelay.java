@@ -81,7 +81,27 @@ public final class SessionRelay {
         return group.context()
                 .callbacks()
                 .failStop()
-                .call(() -> group.proposeOnce(command, stream, position, after));
+                .call(
+                        () ->
+                                group.proposeOnce(
+                                        command,
+                                        (index, result) -> result,
+                                        stream,
+                                        position,
+                                        after));
+    }
+
+    /**
+     * Proposes like {@link #proposeOnce}, and also returns a log index at or after the command.
+     *
+     * @since 0.10
+     */
+    public CompletableFuture<Stamped> proposeOnceStamped(
+            SessionCommand command, long stream, long position, long after) {
+        return group.context()
+                .callbacks()
+                .failStop()
+                .call(() -> group.proposeOnce(command, Stamped::new, stream, position, after));
     }
 
     /** Returns those of some sessions that have been closed or have expired, linearizably. */

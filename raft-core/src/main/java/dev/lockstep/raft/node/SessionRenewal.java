@@ -2,53 +2,80 @@ package dev.lockstep.raft.node;
 
 import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.NotDone.Reason;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.SessionExpired;
-import dev.lockstep.raft.runtime.request.CallTimer;
+import dev.lockstep.raft.runtime.request.CallResources;
 import dev.lockstep.raft.runtime.request.DerivedCall;
+import dev.lockstep.raft.runtime.request.GuardedFuture;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the commands of a {@link RenewingSession} in one session after another. Thread-safe.
  *
+ * <p>The caller sends a command itself if no other is waiting. Otherwise the command waits for the
+ * session to open, or for its window. It then uses the group's own limit, timer and callback
+ * threads. An opening or an attempt is in flight for as long as a command waits, so a group that
+ * closes ends them all.
+ *
  * <p>A session is replaced only once the group has ended it, so none of its commands can take
  * effect later. The next one gets no command until all earlier attempts have ended, because any of
  * them may still have to move, and must then go first.
- *
- * <p>Futures are completed, and callbacks attached, only after the lock has been released: the
- * methods under the lock add that work to a list.
  */
 final class SessionRenewal {
-    /** As much as a remote client holds of pending requests. */
-    private static final long MAX_WAITING_BYTES = 64 << 20;
-
-    private static final int COMMAND_OVERHEAD_BYTES = 256;
+    private static final Comparator<RenewedCommand<?, ?>> BY_ORDER =
+            Comparator.comparingLong(command -> command.order);
 
     private final GroupClient group;
-    private final CallTimer timer;
-    private final TreeSet<RenewedCommand<?>> waiting =
-            new TreeSet<>(Comparator.comparingLong(command -> command.order));
+    private final CallResources resources;
+    private final SerialSteps steps;
+    private final AtomicLong lastOrder = new AtomicLong();
 
-    private final Set<RenewedCommand<?>> inFlight = new HashSet<>();
+    /** The latest command that has taken effect, or may have. */
+    private final AtomicLong lastRunOrder = new AtomicLong();
+
+    private final Attempts inFlight = new Attempts();
+
+    /** The commands that are in {@link #waiting}, or on their way there. */
+    private final AtomicInteger waitingCount = new AtomicInteger();
+
+    /** The session, if callers may send in it. They join {@link #inFlight} before they read it. */
+    private volatile @Nullable RaftSession usable;
+
+    private volatile @Nullable CompletableFuture<RaftSession> lastOpening;
+    private volatile boolean closed;
+
+    // The rest is confined to the steps.
+    private final TreeSet<RenewedCommand<?, ?>> waiting = new TreeSet<>(BY_ORDER);
+    private final SendPacer pacer = new SendPacer();
+
+    /** The commands that have waited, so that their attempts may outlast their deadlines. */
+    private final TreeSet<RenewedCommand<?, ?>> timed =
+            new TreeSet<>(
+                    Comparator.<RenewedCommand<?, ?>>comparingLong(command -> command.deadlineNanos)
+                            .thenComparing(BY_ORDER));
+
+    private @Nullable Runnable cancelTimer;
+    private long timerNanos;
 
     /** Null before the first opening has succeeded, and after an expiry. */
     private @Nullable RaftSession session;
 
-    private @Nullable CompletableFuture<RaftSession> lastOpening;
+    /** The session that has expired, for as long as attempts are in flight in it. */
+    private @Nullable RaftSession expired;
+
     private boolean isOpening;
 
     /** The history of the latest session, if it is known. */
@@ -57,134 +84,99 @@ final class SessionRenewal {
     /** Whether that history is new, and no command has reported it yet. */
     private boolean isHistoryNew;
 
-    private long waitingBytes;
-
-    /** The session that has expired, for as long as attempts are in flight in it. */
-    private @Nullable RaftSession expired;
-
-    private long lastOrder;
-
-    /** The latest command that has taken effect, or may have. */
-    private long lastRunOrder;
-
-    private boolean closed;
-
     SessionRenewal(GroupClient group) {
         this.group = group;
-        GroupClient inner = group;
-        while (inner instanceof ForwardingGroupClient wrapper) {
-            inner = ForwardingGroupClient.delegateOf(wrapper);
-        }
-        timer = inner instanceof CallTimer own ? own : CallTimer.SYSTEM;
+        resources = OwnResources.of(group);
+        steps = new SerialSteps(this::advance, resources);
     }
 
-    <R> CompletableFuture<R> propose(Payload payload, Function<Payload, R> decode) {
-        long deadlineNanos = timer.nanoTime() + group.callTimeout().toNanos();
-        List<Runnable> later = new ArrayList<>(0);
-        RenewedCommand<R> command;
-        RaftSession usable;
-        synchronized (this) {
-            if (closed || waitingBytes >= MAX_WAITING_BYTES) {
-                return ManagedFuture.failed(refusalOfNew());
-            }
-            long order = ++lastOrder;
-            if (session == null && !isOpening) {
-                open(later);
-            }
-            CompletableFuture<?> opening = Objects.requireNonNull(lastOpening);
-            command = new RenewedCommand<>(this, order, payload, deadlineNanos, decode, opening);
-            usable = expired != null || isHistoryNew ? null : session;
-            if (usable == null) {
-                enqueue(command);
-                advance(later);
-            } else {
-                inFlight.add(command);
-            }
+    <A, R> CompletableFuture<R> propose(Payload payload, RenewedCommand.Form<A, R> form) {
+        if (closed) {
+            return ManagedFuture.failed(
+                    new NotDone(Reason.CLOSED, "this session is closed; nothing was done"));
         }
-        if (usable == null) {
-            later.forEach(Runnable::run);
-        } else {
-            watch(command, command.sendIn(usable));
+        long nowNanos = resources.nanoTime();
+        long order = lastOrder.incrementAndGet();
+        if (lastOpening == null) {
+            steps.submit(this::open);
+        }
+        var command =
+                new RenewedCommand<>(
+                        this, order, payload, nowNanos + timeoutNanos(), form, lastOpening);
+        inFlight.begin();
+        RaftSession open = usable;
+        if (open == null || waitingCount.get() > 0 || !send(command, open, nowNanos, true)) {
+            inFlight.end();
+            NotDone refusal = resources.admit(payload.size());
+            if (refusal != null) {
+                command.result.completeExceptionally(refusal);
+                steps.submit(() -> {}); // a step may have seen it in flight
+            } else {
+                command.payload = payload.compact();
+                command.context = group.callTracer().captureContext();
+                waitingCount.incrementAndGet();
+                steps.submit(() -> enqueue(command));
+            }
         }
         return command.result;
     }
 
-    private NotDone refusalOfNew() {
-        return closed
-                ? new NotDone(NotDone.Reason.CLOSED, "this session is closed; nothing was done")
-                : new Overloaded(
-                        (MAX_WAITING_BYTES >> 20)
-                                + " MiB of commands wait for a session of group "
-                                + group.id()
-                                + " to open; nothing was done. Wait for some to complete",
-                        Duration.ofMillis(100));
+    private long timeoutNanos() {
+        return group.callTimeout().toNanos();
     }
 
     void close() {
-        List<Runnable> later = new ArrayList<>();
-        synchronized (this) {
-            closed = true;
-            advance(later);
-        }
-        later.forEach(Runnable::run);
+        closed = true;
+        steps.submit(() -> {});
     }
 
     /** Sends the waiting commands, opens a session for them, or closes one that is not needed. */
-    private void advance(List<Runnable> later) {
-        if (expired != null && inFlight.isEmpty()) {
+    private void advance() {
+        if (expired != null && inFlight.count() == 0) {
             expired.close();
             expired = null;
         }
-        RaftSession open = session;
-        if (open == null && !isOpening && !waiting.isEmpty()) {
-            open(later);
+        if (!waiting.isEmpty()) {
+            open();
         }
         if (isHistoryNew && expired == null && !waiting.isEmpty()) {
             isHistoryNew = false;
             NotDone refusal = historyChanged();
-            List.copyOf(waiting).forEach(command -> fail(command, refusal, later));
+            List.copyOf(waiting).forEach(command -> refuse(command, refusal));
         }
-        while (open != null && expired == null && !waiting.isEmpty()) {
-            RenewedCommand<?> command = waiting.first();
-            if (command.result.isDone()
-                    || command.order < lastRunOrder
-                    || timer.nanoTime() - command.deadlineNanos >= 0) {
-                fail(command, notSent(command), later);
-            } else {
-                dequeue(command);
-                inFlight.add(command);
-                CompletableFuture<Payload> sent = command.sendIn(open);
-                startTimer(command);
-                later.add(() -> watch(command, sent));
+        RaftSession open = expired == null && !isHistoryNew ? session : null;
+        while (open != null && !waiting.isEmpty() && pacer.maySend(inFlight.count())) {
+            sendFirst(open);
+        }
+        usable = closed ? null : open;
+        if (waiting.isEmpty()) {
+            pacer.reset(resources.nanoTime());
+            if (closed && session != null && inFlight.count() == 0) {
+                session.close();
+                session = null;
             }
         }
-        if (closed && open != null && inFlight.isEmpty() && waiting.isEmpty()) {
-            open.close();
-            session = null;
-        }
+        setTimer();
     }
 
     // ---- opening ----
 
-    private void open(List<Runnable> later) {
-        CompletableFuture<RaftSession> opening = startOpening();
-        long lastServed = lastOrder;
+    private void open() {
+        if (session != null || isOpening) {
+            return;
+        }
+        long lastServed = lastOrder.get();
+        CompletableFuture<RaftSession> opening;
+        try {
+            opening = group.openSession();
+        } catch (RuntimeException e) { // from an application's wrapper
+            opening = ManagedFuture.failed(e);
+        }
         lastOpening = opening;
         isOpening = true;
-        waiting.forEach(command -> command.dependOn(opening));
-        later.add(
-                () -> {
-                    var unused =
-                            opening.whenComplete((next, cause) -> opened(next, cause, lastServed));
-                });
-    }
-
-    private CompletableFuture<RaftSession> startOpening() {
-        try {
-            return group.openSession();
-        } catch (RuntimeException e) { // from an application's wrapper
-            return ManagedFuture.failed(e);
-        }
+        var unused =
+                opening.whenComplete(
+                        (next, cause) -> steps.submit(() -> opened(next, cause, lastServed)));
     }
 
     /**
@@ -194,27 +186,23 @@ final class SessionRenewal {
      *     left for another
      */
     private void opened(@Nullable RaftSession next, @Nullable Throwable cause, long lastServed) {
-        List<Runnable> later = new ArrayList<>();
-        UUID now = next == null ? null : group.history().orElse(null);
-        synchronized (this) {
-            isOpening = false;
-            session = next;
-            if (cause != null) {
-                NotDone refusal = notOpened(cause);
-                for (RenewedCommand<?> command : List.copyOf(waiting)) {
-                    if (command.order <= lastServed) {
-                        fail(command, refusal, later);
-                    } else {
-                        command.refusal = refusal;
-                        startTimer(command);
-                    }
+        isOpening = false;
+        session = next;
+        pacer.reset(resources.nanoTime());
+        timed.addAll(waiting);
+        if (cause != null) {
+            NotDone refusal = notOpened(cause);
+            for (RenewedCommand<?, ?> command : List.copyOf(waiting)) {
+                command.refusal = refusal;
+                if (command.order <= lastServed) {
+                    refuse(command, refusal);
                 }
             }
-            isHistoryNew |= history != null && now != null && !history.equals(now);
-            history = now == null ? history : now;
-            advance(later);
+            return;
         }
-        later.forEach(Runnable::run);
+        UUID now = group.history().orElse(null);
+        isHistoryNew |= history != null && now != null && !history.equals(now);
+        history = now == null ? history : now;
     }
 
     /** An unsent command is not done, even if the opening has an unknown outcome. */
@@ -224,7 +212,7 @@ final class SessionRenewal {
         }
         NotDone refusal =
                 new NotDone(
-                        NotDone.Reason.NO_LEADER,
+                        Reason.NO_LEADER,
                         "the command was not sent, because no session could be opened: "
                                 + cause.getMessage());
         refusal.initCause(cause);
@@ -233,7 +221,7 @@ final class SessionRenewal {
 
     private NotDone historyChanged() {
         return new NotDone(
-                NotDone.Reason.SESSION_EXPIRED,
+                Reason.SESSION_EXPIRED,
                 "group "
                         + group.id()
                         + " was created again, restored or recovered (its history is now "
@@ -244,124 +232,241 @@ final class SessionRenewal {
 
     // ---- attempts ----
 
-    private void watch(RenewedCommand<?> command, CompletableFuture<Payload> sent) {
-        DerivedCall.whenComplete(
-                sent, command.result, (response, cause) -> ended(command, response, cause));
+    private void sendFirst(RaftSession open) {
+        RenewedCommand<?, ?> command = waiting.first();
+        long nowNanos = resources.nanoTime();
+        if (command.result.isDone()
+                || isOvertaken(command)
+                || command.deadlineNanos - nowNanos <= pacer.neededNanos()) {
+            refuse(command, pacer.hasResults() ? overloaded() : notSent(command));
+            return;
+        }
+        int bytes = command.payload.size();
+        boolean mayWait = inFlight.count() > 0;
+        boolean[] sent = {false};
+        resources.release(bytes); // the attempt is counted instead
+        inFlight.begin();
+        Objects.requireNonNull(command.context)
+                .execute(() -> sent[0] = send(command, open, nowNanos, mayWait));
+        if (sent[0]) {
+            waiting.remove(command);
+            waitingCount.decrementAndGet();
+        } else {
+            inFlight.end();
+            resources.readmit(bytes);
+            pacer.windowIsFull(inFlight.count());
+        }
     }
 
-    private void ended(
-            RenewedCommand<?> command, @Nullable Payload response, @Nullable Throwable cause) {
+    /** Starts an attempt, or returns false if the command may wait and the window is full. */
+    private <A> boolean send(
+            RenewedCommand<A, ?> command, RaftSession open, long nowNanos, boolean mayWait) {
+        command.sentNanos = nowNanos;
+        CompletableFuture<A> sent = command.sendIn(open);
+        if (mayWait
+                && sent.isCompletedExceptionally()
+                && is(sent.handle((response, cause) -> cause).join(), Reason.SESSION_FULL)) {
+            command.waitAgain();
+            return false;
+        }
+        inFlight.sent(sent);
+        DerivedCall.whenComplete(
+                sent, command.result, (response, cause) -> ended(command, open, response, cause));
+        return true;
+    }
+
+    private static boolean is(@Nullable Throwable cause, Reason reason) {
+        return cause != null
+                && RaftException.in(cause) instanceof NotDone notDone
+                && notDone.reason() == reason;
+    }
+
+    private <A> void ended(
+            RenewedCommand<A, ?> command,
+            RaftSession sentIn,
+            @Nullable A response,
+            @Nullable Throwable cause) {
         RaftException known = cause == null ? null : RaftException.in(cause);
-        NotDone refusal = known instanceof NotDone notDone ? notDone : null;
-        boolean moves = refusal != null && refusal.reason() == NotDone.Reason.SESSION_EXPIRED;
-        List<Runnable> later = new ArrayList<>(0);
-        synchronized (this) {
-            inFlight.remove(command);
-            if (refusal == null) {
-                lastRunOrder = Math.max(lastRunOrder, command.order);
-            }
-            if ((moves || known instanceof SessionExpired) && expired == null) {
-                expired = session;
-                session = null;
-            }
-            if (moves) {
-                command.refusal = refusal;
-                enqueue(command);
-                command.dependOn(Objects.requireNonNull(lastOpening));
-                startTimer(command);
-            } else {
-                release(command, later);
-            }
-            advance(later);
+        if (is(cause, Reason.SESSION_EXPIRED)) {
+            steps.submit(() -> move(command, sentIn));
+            return;
         }
-        later.forEach(Runnable::run);
-        if (cause == null) {
-            command.complete(Objects.requireNonNull(response));
-        } else if (!moves) {
-            command.result.completeExceptionally(known == null ? cause : known);
+        if (!(known instanceof NotDone)) {
+            lastRunOrder.accumulateAndGet(command.order, Math::max);
         }
+        command.payload = Payload.EMPTY;
+        command.hasEnded = true;
+        if (known instanceof SessionExpired) {
+            steps.submit(() -> retire(sentIn));
+        }
+        inFlight.end();
+        if (command.context != null || waitingCount.get() > 0 || usable == null) {
+            steps.submit(() -> learn(command, known == null ? cause : known));
+        }
+        deliver(
+                command,
+                cause == null
+                        ? () -> command.complete(Objects.requireNonNull(response))
+                        : () ->
+                                command.result.completeExceptionally(
+                                        known == null ? cause : known));
+    }
+
+    private void deliver(RenewedCommand<?, ?> command, Runnable completion) {
+        if (steps.isCurrent()) {
+            command.delivery = completion;
+            steps.defer(completion);
+        } else {
+            completion.run();
+        }
+    }
+
+    private void learn(RenewedCommand<?, ?> command, @Nullable Throwable failure) {
+        timed.remove(command);
+        if (failure == null) {
+            pacer.succeeded(command.sentNanos, resources.nanoTime(), timeoutNanos());
+        } else if (is(failure, Reason.NO_LEADER) || failure.getClass() == OutcomeUnknown.class) {
+            pacer.timedOut(timeoutNanos());
+        }
+    }
+
+    @SuppressWarnings("ReferenceEquality")
+    private void retire(RaftSession ended) {
+        if (session == ended) {
+            usable = null;
+            expired = session;
+            session = null;
+        }
+    }
+
+    private void move(RenewedCommand<?, ?> command, RaftSession ended) {
+        retire(ended);
+        command.moved = true;
+        command.context = Objects.requireNonNullElse(command.context, Runnable::run);
+        command.waitAgain();
+        resources.readmit(command.payload.size());
+        waitingCount.incrementAndGet();
+        enqueue(command);
+        inFlight.end();
+    }
+
+    private boolean isOvertaken(RenewedCommand<?, ?> command) {
+        return command.moved && command.order < lastRunOrder.get();
     }
 
     // ---- waiting ----
 
-    private void enqueue(RenewedCommand<?> command) {
+    private void enqueue(RenewedCommand<?, ?> command) {
         waiting.add(command);
-        waitingBytes += COMMAND_OVERHEAD_BYTES + command.payload.size();
+        if (session != null || command.moved) { // an opening ends in time, and names the cause
+            timed.add(command);
+        }
     }
 
-    private void dequeue(RenewedCommand<?> command) {
+    private void refuse(RenewedCommand<?, ?> command, NotDone cause) {
         waiting.remove(command);
-        waitingBytes -= COMMAND_OVERHEAD_BYTES + command.payload.size();
-    }
-
-    private void fail(RenewedCommand<?> command, NotDone cause, List<Runnable> later) {
-        dequeue(command);
-        release(command, later);
-        later.add(() -> command.result.completeExceptionally(cause));
-    }
-
-    private static void release(RenewedCommand<?> command, List<Runnable> later) {
+        timed.remove(command);
+        waitingCount.decrementAndGet();
+        resources.release(command.payload.size());
         command.payload = Payload.EMPTY;
-        if (command.cancelTimer != null) {
-            later.add(command.cancelTimer);
+        deliver(command, () -> command.result.completeExceptionally(cause));
+    }
+
+    private void setTimer() {
+        if (cancelTimer != null
+                && (timed.isEmpty() || timed.first().deadlineNanos - timerNanos < 0)) {
+            cancelTimer.run();
+            cancelTimer = null;
+        }
+        if (cancelTimer == null && !timed.isEmpty()) {
+            timerNanos = timed.first().deadlineNanos;
+            long delayNanos = Math.max(0, timerNanos - resources.nanoTime());
+            cancelTimer = resources.runAfter(delayNanos, this::timerIsDue);
         }
     }
 
-    /** Called when a command starts to wait for a call that may outlast its own deadline. */
-    private void startTimer(RenewedCommand<?> command) {
-        if (command.cancelTimer == null) {
-            long leftNanos = Math.max(0, command.deadlineNanos - timer.nanoTime());
-            command.cancelTimer = timer.runAfter(leftNanos, () -> timeOut(command));
+    /** Queues behind the results that have arrived in time, which the callbacks have yet to see. */
+    private void timerIsDue() {
+        long nowNanos = resources.nanoTime();
+        resources.execute(() -> steps.submit(() -> expire(nowNanos)));
+    }
+
+    private void expire(long nowNanos) {
+        if (cancelTimer != null && timerNanos - nowNanos <= 0) {
+            cancelTimer = null;
         }
+        while (!timed.isEmpty() && timed.first().deadlineNanos - nowNanos <= 0) {
+            timeOut(timed.first());
+        }
+    }
+
+    private void timeOut(RenewedCommand<?, ?> command) {
+        if (!timed.remove(command)) {
+            return;
+        }
+        if (waiting.contains(command)) {
+            refuse(command, notSent(command));
+        } else if (!command.hasEnded) {
+            OutcomeUnknown late =
+                    new OutcomeUnknown(
+                            "the command had no response within the timeout, part of which it"
+                                    + " waited for its session; it may have taken effect");
+            deliver(command, () -> command.result.completeExceptionally(late));
+        }
+    }
+
+    /** Returns the call that the waiting commands need next. */
+    GuardedFuture.@Nullable Call awaited() {
+        CompletableFuture<?> opening = lastOpening;
+        return inFlight.calls()
+                .findFirst()
+                .orElse(opening == null ? null : GuardedFuture.callOf(opening));
     }
 
     /**
-     * Delivers what a command waits for, on a thread that blocks on it. Those results, and its
+     * Delivers what a command waits for, on a thread that blocks on it. Those results, and the
      * timer, may be queued on the executor that this thread belongs to.
      */
-    void helpDeliver(RenewedCommand<?> command) {
-        List<RenewedCommand<?>> earlier;
-        boolean isOverdue;
-        synchronized (this) {
-            earlier = waiting.contains(command) ? List.copyOf(inFlight) : List.of();
-            isOverdue =
-                    command.cancelTimer != null && timer.nanoTime() - command.deadlineNanos >= 0;
+    void helpDeliver(RenewedCommand<?, ?> command) {
+        boolean isOverdue = command.deadlineNanos - resources.nanoTime() <= 0;
+        CompletableFuture<?> opening = lastOpening;
+        if (command.attempt() == null && opening != null) {
+            inFlight.calls().forEach(GuardedFuture.Call::helpDeliver);
+            help(GuardedFuture.callOf(opening));
         }
-        earlier.forEach(RenewedCommand::helpAwaitedCall);
-        command.helpAwaitedCall();
-        if (isOverdue) {
-            timeOut(command);
+        help(command.attempt());
+        steps.submit(isOverdue ? () -> timeOut(command) : () -> {});
+    }
+
+    private static void help(GuardedFuture.@Nullable Call call) {
+        if (call != null) {
+            call.helpDeliver();
         }
     }
 
-    private void timeOut(RenewedCommand<?> command) {
-        List<Runnable> later = new ArrayList<>();
-        synchronized (this) {
-            if (waiting.contains(command)) {
-                fail(command, notSent(command), later);
-            }
-        }
-        later.forEach(Runnable::run);
-        if (!command.result.isDone()) {
-            command.result.completeExceptionally(
-                    new OutcomeUnknown(
-                            "the command had no response within the timeout, part of which went"
-                                    + " into opening a session; it may have taken effect"));
-        }
+    private Overloaded overloaded() {
+        return new Overloaded(
+                "group "
+                        + group.id()
+                        + " completes this session's commands more slowly than they are made, and"
+                        + " would not finish this one within the timeout; nothing was done",
+                Duration.ofNanos(pacer.neededNanos() / 2));
     }
 
-    private NotDone notSent(RenewedCommand<?> command) {
-        NotDone last = command.refusal;
-        if (last != null && last.reason() != NotDone.Reason.SESSION_EXPIRED) {
-            return last;
+    private NotDone notSent(RenewedCommand<?, ?> command) {
+        if (command.refusal != null && session == null) {
+            return command.refusal;
         }
         return new NotDone(
-                NotDone.Reason.NO_LEADER,
-                command.order < lastRunOrder
+                Reason.NO_LEADER,
+                isOvertaken(command)
                         ? "the command's session has expired, and a later command may have taken"
                                 + " effect in it; nothing was done"
-                        : "no session of group "
+                        : "group "
                                 + group.id()
-                                + " opened within the timeout; nothing was done");
+                                + (session == null
+                                        ? " opened no session"
+                                        : " did not answer the session's earlier commands")
+                                + " within the timeout; nothing was done");
     }
 }

@@ -54,8 +54,13 @@ public final class TypedClient<C, Q, R> {
 
     /** Replicates a command like {@link GroupClient#proposeStamped}. */
     public CompletableFuture<StampedResult<R>> proposeStamped(C command) {
+        return proposeStampedWith(group::proposeStamped, command);
+    }
+
+    CompletableFuture<StampedResult<R>> proposeStampedWith(
+            Function<Payload, CompletableFuture<Stamped>> call, C command) {
         return DecodedCalls.map(
-                group.proposeStamped(codecs.commands().encode(command)),
+                call.apply(codecs.commands().encode(command)),
                 response ->
                         new StampedResult<>(response.index(), commandResult(response.answer())));
     }

@@ -29,6 +29,24 @@ public final class TypedSession<C, R> implements AutoCloseable {
         return client.proposeWith(session::propose, command);
     }
 
+    /**
+     * Replicates a command like {@link RaftSession#proposeStamped}.
+     *
+     * @since 0.10
+     */
+    public CompletableFuture<TypedClient.StampedResult<R>> proposeStamped(C command) {
+        return client.proposeStampedWith(session::proposeStamped, command);
+    }
+
+    /**
+     * Leaves the session open in the group, like {@link RaftSession#detach}.
+     *
+     * @since 0.10
+     */
+    public SessionId detach() {
+        return session.detach();
+    }
+
     /** Refuses further commands, and ends the session once its pending commands have finished. */
     @Override
     public void close() {

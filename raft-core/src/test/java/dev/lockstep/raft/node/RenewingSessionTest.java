@@ -11,7 +11,7 @@ import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.SessionExpired;
 import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.model.Stamped;
-import dev.lockstep.raft.runtime.request.CallTimer;
+import dev.lockstep.raft.runtime.request.CallResources;
 import dev.lockstep.raft.runtime.request.GuardedFuture;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.time.Duration;
@@ -66,7 +66,8 @@ class RenewingSessionTest {
         }
     }
 
-    private static final class Group implements GroupClient, CallTimer {
+    private static final class Group implements GroupClient, CallResources {
+        final CallResources memory = new OwnResources();
         final List<CompletableFuture<RaftSession>> openings = new ArrayList<>();
         final Map<Runnable, Long> timers = new LinkedHashMap<>();
         UUID history = new UUID(1, 1);
@@ -102,6 +103,26 @@ class RenewingSessionTest {
         public Runnable runAfter(long delayNanos, Runnable task) {
             timers.put(task, nanos + delayNanos);
             return () -> timers.remove(task);
+        }
+
+        @Override
+        public NotDone admit(int payloadBytes) {
+            return memory.admit(payloadBytes);
+        }
+
+        @Override
+        public void readmit(int payloadBytes) {
+            memory.readmit(payloadBytes);
+        }
+
+        @Override
+        public void release(int payloadBytes) {
+            memory.release(payloadBytes);
+        }
+
+        @Override
+        public void execute(Runnable callback) {
+            callback.run();
         }
 
         @Override

@@ -292,12 +292,12 @@ final class RequestDispatcher {
                     served.propose(
                             authorizer.policies(),
                             () ->
-                                    sessions.proposeOnce(
+                                    sessions.proposeOnceStamped(
                                             once.command(),
                                             once.stream(),
                                             once.position(),
                                             once.after())),
-                    answer -> new Response.Result(new Stamped(0, answer)));
+                    Response.Result::new);
         } else if (request instanceof Request.KeepAlive alive) {
             quota.renewSession(group, alive.session(), timeout);
             relay(

@@ -167,6 +167,36 @@ class GroupClientContractTest {
         }
 
         @Test
+        void sessionsReportTheIndexOfACommand() throws Exception {
+            GroupClient group = connect(null);
+            RaftSession session = group.openSession().get();
+            long before = group.proposeStamped(X).get().index();
+            Stamped write = session.proposeStamped(X).get();
+            var renewed = group.renewingSession().proposeStamped(X).get();
+            assertThat(write.answer().asLong()).isEqualTo(2);
+            assertThat(renewed.result().asLong()).isEqualTo(3);
+            assertThat(
+                            List.of(
+                                    before,
+                                    write.index(),
+                                    renewed.index(),
+                                    group.proposeStamped(X).get().index()))
+                    .isSorted()
+                    .doesNotHaveDuplicates();
+        }
+
+        @Test
+        void detachedSessionOutlivesItsObject() throws Exception {
+            GroupClient group = connect(null);
+            RaftSession session = group.openSession().get();
+            SessionCommand command = new SessionCommand(session.detach(), 1, 1, X);
+            session.close();
+            assertThat(reason(session.propose(X))).isEqualTo(NotDone.Reason.CLOSED);
+            group.propose(X).get(); // follows a close that was sent by mistake
+            assertThat(group.proposeOnce(command).get().asLong()).isEqualTo(2);
+        }
+
+        @Test
         void subscriberSeesOnlyLaterEventsOfItsTopics() throws Exception {
             GroupClient group = connect(null);
             group.propose(X).get();

@@ -5,13 +5,17 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.SessionCommand;
+import dev.lockstep.raft.model.SessionExpired;
 import dev.lockstep.raft.model.SessionId;
-import dev.lockstep.raft.node.ForwardingGroupClient;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.runtime.session.SequenceWindow;
+import dev.lockstep.raft.spi.Abandonable;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,44 +25,36 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It continues under the same ID. In a new session, a command with an unknown outcome could take
  * effect after its successor. Only the first replica sends keep-alives, so the session can expire
- * while idle once that replica has closed.
+ * while idle once that replica has closed. Thread-safe and lock-free.
  */
 final class MovableSession implements RaftSession {
     private final RaftSession opened;
     private final Supplier<GroupClient> route;
+    private final Consumer<RaftException> onExpiry;
 
-    /** By sequence number. Completions remove their entries without the lock. */
-    private final ConcurrentSkipListMap<Long, CompletableFuture<?>> pending =
-            new ConcurrentSkipListMap<>();
+    /** Its numbers are at least those that {@link #opened} has assigned. */
+    private final SequenceWindow numbers = new SequenceWindow();
 
+    private final AtomicReference<Place> place;
     private volatile boolean replicaStopped;
-    private GroupClient client;
-    private boolean moved;
 
-    /** At least the last number that {@link #opened} has assigned. */
-    private long sequence;
-
-    private MovableSession(RaftSession opened, GroupClient client, Supplier<GroupClient> route) {
-        this.opened = opened;
-        this.client = client;
-        this.route = route;
+    /** Where commands go, and how many are pending there. */
+    private record Place(GroupClient client, boolean moved, int pending) {
+        Place plus(int commands) {
+            return new Place(client, moved, pending + commands);
+        }
     }
 
-    /** Returns the route's current client, changed so that its sessions follow the route. */
-    static GroupClient opener(Supplier<GroupClient> route) {
-        GroupClient first = route.get();
-        return new ForwardingGroupClient(first) {
-            @Override
-            protected GroupClient wrap(GroupClient view) {
-                return view; // a pinned view must not follow the route
-            }
-
-            @Override
-            public CompletableFuture<RaftSession> openSession() {
-                return first.openSession()
-                        .thenApply(opened -> new MovableSession(opened, first, route));
-            }
-        };
+    /** Creates a session that reports its expiry before the command that has met it. */
+    MovableSession(
+            RaftSession opened,
+            GroupClient client,
+            Supplier<GroupClient> route,
+            Consumer<RaftException> onExpiry) {
+        this.opened = opened;
+        this.route = route;
+        this.onExpiry = onExpiry;
+        place = new AtomicReference<>(new Place(client, false, 0));
     }
 
     @Override
@@ -67,59 +63,66 @@ final class MovableSession implements RaftSession {
     }
 
     @Override
-    public synchronized CompletableFuture<Payload> propose(Payload command) {
-        long number = ++sequence;
-        long lowest = lowestPending(number);
-        // Commands keep their order only on one replica. A wrapper hides which replica it calls.
-        if (lowest == number && (replicaStopped || client instanceof RaftGroup)) {
-            try {
-                GroupClient current = route.get();
-                moved |= !current.equals(client);
-                client = current;
-            } catch (NotDone e) {
-                return ManagedFuture.failed(e);
-            }
+    public CompletableFuture<Payload> propose(Payload command) {
+        Place at;
+        try {
+            at = place.updateAndGet(last -> next(last).plus(1));
+        } catch (NotDone e) {
+            return ManagedFuture.failed(e);
         }
-        CompletableFuture<Payload> sent =
-                moved
-                        ? client.proposeOnce(new SessionCommand(id(), number, lowest, command))
-                        : opened.propose(command);
-        pending.put(number, sent);
-        var unused = sent.whenComplete((result, cause) -> ended(number, cause));
-        return sent;
+        long number = numbers.next(Long.MAX_VALUE);
+        CompletableFuture<Payload> sent;
+        try {
+            sent =
+                    at.moved()
+                            ? at.client()
+                                    .proposeOnce(
+                                            new SessionCommand(
+                                                    id(), number, numbers.lowest(), command))
+                            : opened.propose(command);
+        } catch (RuntimeException e) { // from an application's wrapper
+            sent = ManagedFuture.failed(e);
+        }
+        // The caller sees a result only once its command is no longer pending.
+        CompletableFuture<Payload> result = sent.newIncompleteFuture();
+        Abandonable.link(sent, result);
+        var unused =
+                sent.whenComplete(
+                        (response, cause) -> {
+                            ended(number, cause);
+                            if (cause == null) {
+                                result.complete(response);
+                            } else {
+                                result.completeExceptionally(cause);
+                            }
+                        });
+        return result;
     }
 
-    /**
-     * Returns the lowest sequence number without a result. A caller can see a result before its
-     * entry is removed.
-     */
-    private long lowestPending(long otherwise) {
-        for (var entry : pending.entrySet()) {
-            if (!entry.getValue().isDone()) {
-                return entry.getKey();
-            }
+    /** Commands keep their order only on one replica. A wrapper hides which replica it calls. */
+    private Place next(Place last) {
+        if (last.pending() > 0 || !(replicaStopped || last.client() instanceof RaftGroup)) {
+            return last;
         }
-        return otherwise;
+        GroupClient current = route.get();
+        return new Place(current, last.moved() || !current.equals(last.client()), 0);
     }
 
     private void ended(long number, @Nullable Throwable cause) {
-        pending.remove(number);
-        if (cause != null
-                && RaftException.in(cause) instanceof NotDone notDone
-                && (notDone.reason() == NotDone.Reason.CLOSED
-                        || notDone.reason() == NotDone.Reason.HALTED)) {
+        RaftException failure = cause == null ? null : RaftException.in(cause);
+        NotDone.Reason reason = failure instanceof NotDone notDone ? notDone.reason() : null;
+        if (reason == NotDone.Reason.CLOSED || reason == NotDone.Reason.HALTED) {
             replicaStopped = true;
+        } else if (reason == NotDone.Reason.SESSION_EXPIRED || failure instanceof SessionExpired) {
+            onExpiry.accept(Objects.requireNonNull(failure));
         }
+        numbers.remove(number);
+        place.updateAndGet(last -> last.plus(-1));
     }
 
+    /** Must be called once no command is pending. */
     @Override
-    public synchronized void close() {
-        if (moved) {
-            var unused =
-                    CompletableFuture.allOf(pending.values().toArray(CompletableFuture<?>[]::new))
-                            .whenComplete((done, cause) -> opened.close());
-        } else {
-            opened.close();
-        }
+    public void close() {
+        opened.close();
     }
 }

@@ -47,6 +47,6 @@ public final class TypedShards<C, Q, R> {
 
     /** Opens a session for commands to any shard. Does not block or contact a host. */
     public ShardSession<C, R> openSession() {
-        return new ShardSession<>(shards, shard -> shard.typed(codecs).openSession());
+        return new ShardSession<>(shards, shard -> shard.typed(codecs).renewingSession());
     }
 }

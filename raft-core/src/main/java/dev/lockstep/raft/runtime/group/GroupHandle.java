@@ -229,19 +229,23 @@ public final class GroupHandle implements SessionGroup {
 
     /** Proposes a session command, retrying until its outcome is known or its deadline passes. */
     public CompletableFuture<Payload> proposeOnce(SessionCommand command) {
-        return proposeOnce(command, 0, 0, 0);
+        return proposeOnce(command, (index, response) -> response, 0, 0, 0);
     }
 
     /**
      * Proposes a session command of a stream, like {@link #proposeStamped(Payload, long, long,
      * long)}.
      */
-    public CompletableFuture<Payload> proposeOnce(
-            SessionCommand command, long stream, long position, long after) {
+    public <T> CompletableFuture<T> proposeOnce(
+            SessionCommand command,
+            ResultMapper<T> mapper,
+            long stream,
+            long position,
+            long after) {
         Objects.requireNonNull(command, "command");
-        ProposalCall<Payload> call =
-                new RepeatableCall(this, command.session(), command.sequence());
-        CompletableFuture<Payload> future = call.future();
+        ProposalCall<T> call =
+                new RepeatableCall<>(this, command.session(), command.sequence(), mapper);
+        CompletableFuture<T> future = call.future();
         NotDone refusal = validator.refusal(command.command(), options());
         if (refusal != null && refusal.reason() == NotDone.Reason.REFUSED) {
             call.notDone(refusal); // unless an earlier attempt has run
@@ -287,6 +291,18 @@ public final class GroupHandle implements SessionGroup {
 
     private Proposal inSession(EntryKind kind, Payload payload, Completion completion) {
         return newProposal(kind, payload, new SessionCompletion(completion, group()));
+    }
+
+    /** Counts a command that waits for its session like a read, because the leader lacks it. */
+    public @Nullable NotDone admitWaiting(int payloadBytes) {
+        return context.counted(
+                admission.admit(
+                        AdmissionControl.Kind.READ, Entry.OVERHEAD_BYTES + (long) payloadBytes));
+    }
+
+    /** Adds or removes a command that waits for its session, whatever the limits. */
+    public void countWaiting(int sign, int payloadBytes) {
+        admission.accept(sign * (Entry.OVERHEAD_BYTES + (long) payloadBytes));
     }
 
     // ---- reads ----

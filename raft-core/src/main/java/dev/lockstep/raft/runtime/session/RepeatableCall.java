@@ -2,11 +2,11 @@ package dev.lockstep.raft.runtime.session;
 
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
-import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.runtime.request.Completion;
 import dev.lockstep.raft.runtime.request.ProposalCall;
+import dev.lockstep.raft.runtime.request.ResultMapper;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -15,13 +15,14 @@ import org.jspecify.annotations.Nullable;
  * refuse now what it accepted then, so a refusal is reported only after a linearizable read has
  * shown that the command has not run.
  */
-public final class RepeatableCall extends ProposalCall<Payload> {
+public final class RepeatableCall<T> extends ProposalCall<T> {
     private final SessionGroup group;
     private final SessionId session;
     private final long sequence;
 
-    public RepeatableCall(SessionGroup group, SessionId session, long sequence) {
-        super(group.context(), (index, response) -> response, group.context().meter());
+    public RepeatableCall(
+            SessionGroup group, SessionId session, long sequence, ResultMapper<T> mapper) {
+        super(group.context(), mapper, group.context().meter());
         this.group = group;
         this.session = session;
         this.sequence = sequence;

@@ -14,6 +14,7 @@ import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.loop.HostFailure;
 import dev.lockstep.raft.runtime.request.DerivedCall;
 import dev.lockstep.raft.runtime.request.ProposalCall;
+import dev.lockstep.raft.runtime.request.ResultMapper;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.ResultRelease;
 import java.util.Objects;
@@ -99,6 +100,10 @@ public final class SessionHandle {
     }
 
     public CompletableFuture<Payload> propose(Payload command) {
+        return propose(command, (index, result) -> result);
+    }
+
+    public <T> CompletableFuture<T> propose(Payload command, ResultMapper<T> mapper) {
         Objects.requireNonNull(command, "command");
         int limit = group.context().options().maxSessionAnswers();
         long sequence = inFlight.next(limit);
@@ -115,8 +120,8 @@ public final class SessionHandle {
             release.reported();
         }
         try {
-            NumberedCall call = new NumberedCall(sequence);
-            CompletableFuture<Payload> future = call.future();
+            NumberedCall<T> call = new NumberedCall<>(sequence, mapper);
+            CompletableFuture<T> future = call.future();
             NotDone refusal = group.refusalOfCommand(command);
             if (refusal == null) {
                 Payload encoded = SessionCommandFormat.encode(id, sequence, lowest, command);
@@ -165,11 +170,11 @@ public final class SessionHandle {
     }
 
     /** Releases a command's sequence number, and then passes on its outcome. */
-    private final class NumberedCall extends ProposalCall<Payload> {
+    private final class NumberedCall<T> extends ProposalCall<T> {
         private final long sequence;
 
-        NumberedCall(long sequence) {
-            super(group.context(), (index, result) -> result, group.context().meter());
+        NumberedCall(long sequence, ResultMapper<T> mapper) {
+            super(group.context(), mapper, group.context().meter());
             this.sequence = sequence;
         }
 
@@ -325,6 +330,12 @@ public final class SessionHandle {
             group.context().coreLoop().post(this::cancelKeepAlive);
             closeIfDrained();
         }
+    }
+
+    /** Closes this handle, and leaves the session to expire. */
+    public void detach() {
+        closeProposed.set(true);
+        close();
     }
 
     /** If the proposal fails, the session expires, because keep-alives have stopped. */

@@ -1,10 +1,11 @@
 package dev.lockstep.raft.testkit.cluster;
 
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.Subscription;
-import dev.lockstep.raft.runtime.request.CallTimer;
+import dev.lockstep.raft.runtime.request.CallResources;
 import dev.lockstep.raft.spi.Abandonable;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -25,10 +26,14 @@ final class SimulatedCalls implements InvocationHandler {
     private final NodeId node;
     private final TestThread thread;
 
+    /** How often the node had stopped when the handle was made. */
+    private final int stops;
+
     private SimulatedCalls(Object target, NodeId node, TestThread thread) {
         this.target = target;
         this.node = node;
         this.thread = thread;
+        stops = thread.stopsOf(node);
     }
 
     static <T> T of(Class<T> api, T handle, NodeId node, TestThread thread) {
@@ -37,8 +42,8 @@ final class SimulatedCalls implements InvocationHandler {
 
     private Object proxy(Class<?> api) {
         Class<?>[] types =
-                target instanceof CallTimer
-                        ? new Class<?>[] {api, CallTimer.class}
+                target instanceof CallResources
+                        ? new Class<?>[] {api, CallResources.class}
                         : new Class<?>[] {api};
         return Proxy.newProxyInstance(api.getClassLoader(), types, this);
     }
@@ -62,6 +67,11 @@ final class SimulatedCalls implements InvocationHandler {
         }
         thread.enter();
         try {
+            if (method.getDeclaringClass() == CallResources.class
+                    && method.getName().equals("execute")) {
+                execute((Runnable) Objects.requireNonNull(Objects.requireNonNull(args)[0]));
+                return null;
+            }
             Object answer = method.invoke(target, args);
             if (answer instanceof CompletableFuture<?> page
                     && method.getName().equals("nextEvents")) {
@@ -69,6 +79,11 @@ final class SimulatedCalls implements InvocationHandler {
             }
             if (!(answer instanceof CompletableFuture<?> future)) {
                 return answer;
+            }
+            if (hasStopped()) {
+                future.completeExceptionally(
+                        new NotDone(
+                                NotDone.Reason.CLOSED, node + " has stopped; nothing was done"));
             }
             CompletableFuture<?> result =
                     thread.waitable(
@@ -89,6 +104,21 @@ final class SimulatedCalls implements InvocationHandler {
     }
 
     /** Returns whether the other handle is of the same replica, and so equal as on a real host. */
+    /** The loops of a simulated node drop their tasks once it has stopped. */
+    private boolean hasStopped() {
+        return thread.stopsOf(node) != stops;
+    }
+
+    /** Runs a callback on the node, or when the node stops first. */
+    private void execute(Runnable callback) {
+        CompletableFuture<Boolean> turn = new CompletableFuture<>();
+        var unused =
+                thread.waitable(node, false, turn, value -> value)
+                        .whenComplete((value, stopped) -> callback.run());
+        Executor callbacks = hasStopped() ? Runnable::run : (Executor) target;
+        callbacks.execute(() -> turn.complete(true));
+    }
+
     private boolean hasTarget(@Nullable Object other) {
         return other != null
                 && Proxy.isProxyClass(other.getClass())

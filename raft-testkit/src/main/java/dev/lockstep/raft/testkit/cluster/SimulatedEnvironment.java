@@ -191,6 +191,7 @@ final class SimulatedEnvironment implements Environment {
             time.recent().note(() -> node + " is stopped");
             machine(node).host = null;
             host.close();
+            thread.killed(node); // callbacks may have made calls while its loops closed
         } finally {
             thread.leave();
         }

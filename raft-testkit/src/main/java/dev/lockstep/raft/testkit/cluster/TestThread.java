@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -40,6 +41,8 @@ final class TestThread {
 
     /** The outstanding calls, in call order. */
     private final Map<Long, PendingCall> pending = new TreeMap<>();
+
+    private final Map<NodeId, Integer> stops = new ConcurrentHashMap<>();
 
     /**
      * An outstanding call.
@@ -171,8 +174,13 @@ final class TestThread {
         time.after(nanos, "test", task);
     }
 
-    /** Fails the outstanding calls of a killed node. */
+    int stopsOf(NodeId node) {
+        return stops.getOrDefault(node, 0);
+    }
+
+    /** Fails the outstanding calls of a node that was killed or has stopped. */
     void killed(NodeId node) {
+        stops.merge(node, 1, Integer::sum);
         List<PendingCall> ended =
                 pending.values().stream().filter(each -> each.node().equals(node)).toList();
         pending.values().removeAll(ended);

@@ -77,7 +77,11 @@ final class Call {
     }
 
     static long weightBytes(Request request) {
-        return OVERHEAD_BYTES + request.dataBytes();
+        return weightBytes(request.dataBytes());
+    }
+
+    static long weightBytes(long dataBytes) {
+        return OVERHEAD_BYTES + dataBytes;
     }
 
     /** Returns whether the application no longer waits, as after a cancellation. */

@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedTransferQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -20,11 +23,16 @@ final class CallbackThread {
 
     private final NetworkLoop loop;
     private final @Nullable Executor application;
-    private final ExecutorService executor = Executors.newSingleThreadExecutor(this::newThread);
+
+    /** Its queue is lock-free, because callers submit tasks too. */
+    private final ExecutorService executor =
+            new ThreadPoolExecutor(
+                    1, 1, 0, TimeUnit.SECONDS, new LinkedTransferQueue<>(), this::newThread);
+
     private volatile @Nullable Thread thread;
     private final AtomicLong finished = new AtomicLong();
     private List<Runnable> batch = new ArrayList<>();
-    private long submitted;
+    private final AtomicLong submitted = new AtomicLong();
     private long finishedAtLastTick;
     private long stalledMillis;
 
@@ -74,7 +82,17 @@ final class CallbackThread {
             loop.execute(this::flush);
         }
         batch.add(completion);
-        submitted++;
+        submitted.incrementAndGet();
+    }
+
+    /** Queues a completion from any thread. After the client has closed, runs it at once. */
+    void execute(Runnable completion) {
+        submitted.incrementAndGet();
+        try {
+            executor.execute(() -> run(completion));
+        } catch (RejectedExecutionException closed) {
+            run(completion);
+        }
     }
 
     private void flush() {
@@ -115,7 +133,9 @@ final class CallbackThread {
     void tick(long elapsedMillis) {
         long done = finished.get();
         stalledMillis =
-                done == finishedAtLastTick && done < submitted ? stalledMillis + elapsedMillis : 0;
+                done == finishedAtLastTick && done < submitted.get()
+                        ? stalledMillis + elapsedMillis
+                        : 0;
         finishedAtLastTick = done;
         Thread blocked = thread;
         if (stalledMillis >= STALL_MILLIS

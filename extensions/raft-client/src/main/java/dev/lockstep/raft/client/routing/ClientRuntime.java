@@ -129,6 +129,10 @@ public final class ClientRuntime {
         return loop;
     }
 
+    CallbackThread callbacks() {
+        return callbacks;
+    }
+
     Ticker ticker() {
         return ticker;
     }
@@ -277,11 +281,7 @@ public final class ClientRuntime {
         AtomicLong counter = counterOf(call.request);
         long limitBytes = call.isUrgent() ? MAX_URGENT_BYTES : MAX_PENDING_BYTES;
         if (!call.awaitsEvents() && counter.get() >= limitBytes) {
-            return new Overloaded(
-                    "this client has "
-                            + (limitBytes >> 20)
-                            + " MiB of pending requests; nothing was done. Wait for some to complete",
-                    Duration.ofMillis(100));
+            return tooManyPending(limitBytes);
         }
         counter.addAndGet(Call.weightBytes(call.request));
         // A close that began meanwhile may drop the task, so either thread can claim the call.
@@ -293,6 +293,28 @@ public final class ClientRuntime {
                     }
                 });
         return closed.get() && !claimed.getAndSet(true) ? closedFailure() : null;
+    }
+
+    private static Overloaded tooManyPending(long limitBytes) {
+        return new Overloaded(
+                "this client has "
+                        + (limitBytes >> 20)
+                        + " MiB of pending requests; nothing was done. Wait for some to complete",
+                Duration.ofMillis(100));
+    }
+
+    /** Counts a command that waits for its session, or returns its refusal. */
+    @Nullable NotDone admitWaiting(int payloadBytes) {
+        if (pendingBytes.get() >= MAX_PENDING_BYTES) {
+            return tooManyPending(MAX_PENDING_BYTES);
+        }
+        countWaiting(1, payloadBytes);
+        return null;
+    }
+
+    /** Adds or removes a command that waits for its session, whatever the limit. */
+    void countWaiting(int sign, int payloadBytes) {
+        pendingBytes.addAndGet(sign * Call.weightBytes(payloadBytes));
     }
 
     private AtomicLong counterOf(Request.ToGroup request) {

@@ -4,6 +4,7 @@ import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
 import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.Stamped;
@@ -11,6 +12,7 @@ import dev.lockstep.raft.node.DirectCompletion;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.HistoryPinning;
 import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.runtime.request.CallResources;
 import dev.lockstep.raft.runtime.request.DirectCalls;
 import dev.lockstep.raft.runtime.request.Reachability;
 import dev.lockstep.raft.spi.ReadLevel;
@@ -25,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 /** Turns the calls of a group's API into requests. */
 record RemoteGroup(
         GroupId id, ClientRuntime client, boolean isDirect, GroupHistory.@Nullable Pin pin)
-        implements GroupClient, DirectCompletion, HistoryPinning, Reachability {
-    private static Stamped stamped(Response response) {
+        implements GroupClient, DirectCompletion, HistoryPinning, Reachability, CallResources {
+    static Stamped stamped(Response response) {
         return ((Response.Result) response).value();
     }
 
@@ -124,6 +126,36 @@ record RemoteGroup(
     @Override
     public GroupClient direct() {
         return new RemoteGroup(id, client, true, pin);
+    }
+
+    @Override
+    public long nanoTime() {
+        return System.nanoTime();
+    }
+
+    @Override
+    public Runnable runAfter(long delayNanos, Runnable task) {
+        return client.loop().afterFromAnyThread(delayNanos, task);
+    }
+
+    @Override
+    public @Nullable NotDone admit(int payloadBytes) {
+        return client.admitWaiting(payloadBytes);
+    }
+
+    @Override
+    public void readmit(int payloadBytes) {
+        client.countWaiting(1, payloadBytes);
+    }
+
+    @Override
+    public void release(int payloadBytes) {
+        client.countWaiting(-1, payloadBytes);
+    }
+
+    @Override
+    public void execute(Runnable callback) {
+        client.callbacks().execute(callback);
     }
 
     private <T> CompletableFuture<T> call(Request.ToGroup request, Function<Response, T> mapper) {

@@ -3,19 +3,26 @@ package dev.lockstep.raft.client.routing;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
 import dev.lockstep.raft.concurrent.ManagedFuture;
+import dev.lockstep.raft.model.EventPage;
+import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.SessionExpired;
 import dev.lockstep.raft.model.SessionId;
+import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.runtime.session.SequenceWindow;
+import dev.lockstep.raft.spi.Abandonable;
 import dev.lockstep.raft.spi.ResultRelease;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +61,48 @@ final class RemoteSession implements RaftSession {
 
     @Override
     public CompletableFuture<Payload> propose(Payload command) {
+        return propose(command, RemoteGroup::answer);
+    }
+
+    @Override
+    public CompletableFuture<Stamped> proposeStamped(Payload command) {
+        CompletableFuture<Stamped> sent = propose(command, RemoteGroup::stamped);
+        CompletableFuture<Stamped> stamped = sent.thenCompose(this::withIndex);
+        CompletableFuture<Stamped> result = stamped.newIncompleteFuture();
+        Abandonable.link(sent, result);
+        var unused =
+                stamped.whenComplete(
+                        (value, cause) -> {
+                            if (cause == null) {
+                                result.complete(value);
+                            } else {
+                                result.completeExceptionally(
+                                        Objects.requireNonNullElse(RaftException.in(cause), cause));
+                            }
+                        });
+        return result;
+    }
+
+    /** A host before 0.10 reports no index, so the client asks for the current one. */
+    private CompletableFuture<Stamped> withIndex(Stamped result) {
+        if (result.index() > 0) {
+            return CompletableFuture.completedFuture(result);
+        }
+        return new RemoteGroup(GroupId.of(group), client, direct, pin)
+                .nextEvents("", EventPage.NOW)
+                .handle(
+                        (now, cause) -> {
+                            if (cause != null) {
+                                throw new OutcomeUnknown(
+                                        "the command took effect, but its host is too old to report"
+                                                + " the index, and reading that failed: "
+                                                + cause.getMessage());
+                            }
+                            return new Stamped(now.throughIndex(), result.answer());
+                        });
+    }
+
+    private <T> CompletableFuture<T> propose(Payload command, Function<Response, T> mapper) {
         Objects.requireNonNull(command, "command");
         long sequence = unanswered.next(opened.maxAnswers());
         NotDone refused = refusal.get(); // only now, because closing waits for the unanswered
@@ -71,7 +120,7 @@ final class RemoteSession implements RaftSession {
         return client.call(
                 new Request.ProposeOnce(group, new SessionCommand(id(), sequence, lowest, command)),
                 pin,
-                RemoteGroup::answer,
+                mapper,
                 response -> answered(sequence, response),
                 direct);
     }
@@ -132,6 +181,14 @@ final class RemoteSession implements RaftSession {
                             pin,
                             this::observe));
         }
+    }
+
+    @Override
+    public SessionId detach() {
+        ended.set(true);
+        close();
+        client.loop().execute(() -> client.sessions().remove(this));
+        return id();
     }
 
     @Override

@@ -9,6 +9,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
@@ -117,6 +118,13 @@ public final class NetworkLoop implements Executor {
     /** Runs a task later, unless the loop has closed. Call this on the loop. */
     public void after(long delayNanos, Runnable task) {
         var unused = group.schedule(() -> run(task), delayNanos, TimeUnit.NANOSECONDS);
+    }
+
+    /** Like {@link #after}, and returns what cancels the task. Any thread may call both. */
+    public Runnable afterFromAnyThread(long delayNanos, Runnable task) {
+        Future<?>[] timer = new Future<?>[1]; // confined to the loop
+        execute(() -> timer[0] = group.schedule(() -> run(task), delayNanos, TimeUnit.NANOSECONDS));
+        return () -> execute(() -> timer[0].cancel(false));
     }
 
     /**

@@ -159,6 +159,16 @@ class TracedGroup extends ForwardingGroupClient {
         }
 
         @Override
+        public CompletableFuture<Stamped> proposeStamped(Payload command) {
+            return trace("propose", () -> session.proposeStamped(command));
+        }
+
+        @Override
+        public SessionId detach() {
+            return session.detach();
+        }
+
+        @Override
         public void close() {
             session.close();
         }

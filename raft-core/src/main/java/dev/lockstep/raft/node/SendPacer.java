@@ -1,0 +1,72 @@
+package dev.lockstep.raft.node;
+
+/**
+ * Decides when the waiting commands of a {@link SessionRenewal} are sent, and which are refused
+ * instead. The group gives each attempt a whole timeout, and does not know how long its command has
+ * waited. A command that is sent too late would therefore have an unknown outcome. Not thread-safe.
+ *
+ * <p>{@code SessionWindowTest} asserts the effect.
+ */
+final class SendPacer {
+    /** A longer gap between results is a pause, such as a failover, which predicts nothing. */
+    private static final int SHORT_WAIT_DIVISOR = 10;
+
+    /** Commands are sent once no more than this many attempts are in flight. */
+    private int resumeAt = Integer.MAX_VALUE;
+
+    /** Whether the latest attempt has timed out. One command at a time then probes the group. */
+    private boolean stalled;
+
+    private long neededNanos;
+    private long lastResultNanos;
+    private long resumedNanos;
+
+    /** Forgets the attempts so far, because no command waits or the session is new. */
+    void reset(long nowNanos) {
+        resumeAt = Integer.MAX_VALUE;
+        stalled = false;
+        neededNanos = 0;
+        lastResultNanos = nowNanos;
+        resumedNanos = nowNanos;
+    }
+
+    boolean maySend(int inFlight) {
+        if (inFlight > resumeAt) {
+            return false;
+        }
+        resumeAt = stalled ? 0 : Integer.MAX_VALUE;
+        return true;
+    }
+
+    /** Waits for half of the window, so that the session rarely has to refuse a command. */
+    void windowIsFull(int inFlight) {
+        resumeAt = inFlight / 2;
+    }
+
+    void succeeded(long sentNanos, long nowNanos, long timeoutNanos) {
+        long shortNanos = timeoutNanos / SHORT_WAIT_DIVISOR;
+        if (nowNanos - lastResultNanos > shortNanos) {
+            resumedNanos = nowNanos;
+        }
+        lastResultNanos = nowNanos;
+        neededNanos = shortNanos + 2 * Math.min(nowNanos - sentNanos, nowNanos - resumedNanos);
+        resumeAt = stalled ? Integer.MAX_VALUE : resumeAt;
+        stalled = false;
+    }
+
+    void timedOut(long timeoutNanos) {
+        stalled = true;
+        resumeAt = 0;
+        neededNanos = timeoutNanos / SHORT_WAIT_DIVISOR;
+    }
+
+    /** Returns whether the group answers, so that a command is late only because of the load. */
+    boolean hasResults() {
+        return neededNanos > 0 && !stalled;
+    }
+
+    /** Returns the time that a command must have left to be sent. */
+    long neededNanos() {
+        return neededNanos;
+    }
+}
