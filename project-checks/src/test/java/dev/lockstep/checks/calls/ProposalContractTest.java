@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
+import dev.lockstep.raft.node.GroupClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,6 +24,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -99,6 +101,35 @@ class ProposalContractTest {
                             .isEqualTo(upTo(own.size()));
                     assertThat(caller.applied()).as("%s", caller.way()).isEqualTo(upTo(own.size()));
                 });
+    }
+
+    @Test
+    @Tag("slow")
+    void writesOfOneThreadKeepTheirOrderAcrossWays() throws IOException {
+        hosts = new TwoHosts(directory, NO_TIMEOUT, () -> null);
+        for (Caller caller : hosts.callers) {
+            if (caller.way().kind() == Way.Kind.RENEWING) {
+                GroupClient group = caller.group();
+                var other = group.renewingSession();
+                other.propose(Payload.of(0L)).join();
+                List<Function<Payload, CompletableFuture<?>>> ways =
+                        List.of(
+                                group::propose,
+                                group::proposeStamped,
+                                group.openSession().join()::propose,
+                                other::propose);
+                List<CompletableFuture<?>> calls = new ArrayList<>();
+                for (var way : ways) {
+                    for (int i = 0; i < BURST; i++) {
+                        calls.add(caller.propose(calls.size() + 1));
+                    }
+                    calls.add(way.apply(Payload.of(calls.size() + 1L)));
+                }
+                other.close();
+                calls.forEach(CompletableFuture::join);
+                assertThat(caller.applied()).as("%s", caller.way()).isEqualTo(upTo(calls.size()));
+            }
+        }
     }
 
     @Test

@@ -39,6 +39,7 @@ final class TwoHosts implements AutoCloseable {
     record Caller(
             Way way,
             Function<Payload, CompletableFuture<Payload>> send,
+            GroupClient group,
             RaftGroup replica,
             Numbers machine) {
         CompletableFuture<Payload> propose(long number) {
@@ -93,7 +94,7 @@ final class TwoHosts implements AutoCloseable {
     }
 
     private static Caller connect(Way way, GroupClient group, RaftGroup replica, Numbers machine) {
-        Caller caller = new Caller(way, way.connect(group), replica, machine);
+        Caller caller = new Caller(way, way.connect(group), group, replica, machine);
         if (way.kind() != Way.Kind.UNOPENED) {
             caller.propose(0).join();
         }

@@ -20,6 +20,7 @@ import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.proposal.TimerValidation;
 import dev.lockstep.raft.runtime.request.CallResources;
+import dev.lockstep.raft.runtime.request.WriteOrder;
 import dev.lockstep.raft.runtime.turn.CoreLoop;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -69,6 +70,11 @@ final class OpenGroup implements RaftGroup, CallResources {
         CoreLoop loop = handle.context().coreLoop();
         EventLoop.Cancellation timer = loop.at(loop.clock().nanoTime() + delayNanos, task);
         return () -> loop.loop().execute(timer::cancel);
+    }
+
+    @Override
+    public Object orderScope() {
+        return handle.context();
     }
 
     @Override
@@ -130,7 +136,10 @@ final class OpenGroup implements RaftGroup, CallResources {
     @Override
     public CompletableFuture<Payload> propose(Payload command) {
         Objects.requireNonNull(command, "command");
-        return failStop.callWith(GroupHandle::propose, handle, command);
+        WriteOrder.Waiting earlier = WriteOrder.before(orderScope());
+        return earlier != null
+                ? earlier.append(command, this::propose)
+                : failStop.callWith(GroupHandle::propose, handle, command);
     }
 
     @Override
@@ -146,7 +155,10 @@ final class OpenGroup implements RaftGroup, CallResources {
 
     @Override
     public CompletableFuture<Payload> proposeOnce(SessionCommand command) {
-        return failStop.callWith(GroupHandle::proposeOnce, handle, command);
+        WriteOrder.Waiting earlier = WriteOrder.before(orderScope());
+        return earlier != null
+                ? earlier.append(command.command(), same -> proposeOnce(command))
+                : failStop.callWith(GroupHandle::proposeOnce, handle, command);
     }
 
     @Override
@@ -159,7 +171,10 @@ final class OpenGroup implements RaftGroup, CallResources {
     @Override
     public CompletableFuture<Stamped> proposeStamped(Payload command) {
         Objects.requireNonNull(command, "command");
-        return failStop.callWith(GroupHandle::proposeStamped, handle, command);
+        WriteOrder.Waiting earlier = WriteOrder.before(orderScope());
+        return earlier != null
+                ? earlier.append(command, this::proposeStamped)
+                : failStop.callWith(GroupHandle::proposeStamped, handle, command);
     }
 
     @Override

@@ -44,6 +44,11 @@ final class OwnResources implements CallResources {
     }
 
     @Override
+    public Object orderScope() {
+        return this;
+    }
+
+    @Override
     public @Nullable NotDone admit(int payloadBytes) {
         if (bytes.get() >= MAX_BYTES) {
             return new Overloaded(

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.runtime.request.GuardedFuture;
+import dev.lockstep.raft.runtime.request.WriteOrder;
 import dev.lockstep.raft.spi.Abandonable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -20,17 +21,23 @@ import org.jspecify.annotations.Nullable;
  * @param <A> the session's response
  * @param <R> the application's result
  */
-final class RenewedCommand<A, R> implements GuardedFuture.Call {
-    /** How commands are sent, and their responses decoded. */
+final class RenewedCommand<A, R> implements GuardedFuture.Call, WriteOrder.Waiting {
+    /**
+     * How commands are sent, and their responses decoded.
+     *
+     * @param isInSession false for a write that only keeps its thread's {@link WriteOrder} here
+     */
     record Form<A, R>(
-            BiFunction<RaftSession, Payload, CompletableFuture<A>> send, Function<A, R> decode) {}
+            BiFunction<RaftSession, Payload, CompletableFuture<A>> send,
+            Function<A, R> decode,
+            boolean isInSession) {}
 
     final long order;
     final long deadlineNanos;
     final CompletableFuture<R> result;
+    final Form<A, R> form;
 
     private final SessionRenewal renewal;
-    private final Form<A, R> form;
     private volatile GuardedFuture.@Nullable Call attempt;
 
     /** Completes the future. Set once the outcome waits for a callback thread. */
@@ -42,7 +49,13 @@ final class RenewedCommand<A, R> implements GuardedFuture.Call {
     /** Emptied at the end, because the caller may keep the future, which refers to this. */
     Payload payload;
 
+    /** When the last attempt was sent, and how many were then in flight. */
     long sentNanos;
+
+    int depth;
+
+    /** Null unless later writes of its thread wait behind it. */
+    WriteOrder.@Nullable Place place;
 
     /** Restores the caller's trace context. Null unless the command has waited. */
     @Nullable Executor context;
@@ -107,6 +120,23 @@ final class RenewedCommand<A, R> implements GuardedFuture.Call {
     private GuardedFuture.@Nullable Call awaited() {
         GuardedFuture.Call own = attempt;
         return own != null ? own : renewal.awaited();
+    }
+
+    @Override
+    public Object scope() {
+        return renewal.scope;
+    }
+
+    @Override
+    public <T> CompletableFuture<T> append(
+            Payload command, Function<Payload, CompletableFuture<T>> send) {
+        return renewal.start(
+                command,
+                new Form<>((session, same) -> send.apply(same), response -> response, false));
+    }
+
+    boolean isIn(SessionRenewal other) {
+        return renewal.equals(other);
     }
 
     @Override

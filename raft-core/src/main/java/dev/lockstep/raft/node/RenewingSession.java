@@ -29,13 +29,14 @@ public final class RenewingSession<C, R> implements AutoCloseable {
     RenewingSession(GroupClient group, Function<C, Payload> encode, Function<Payload, R> decode) {
         this.renewal = new SessionRenewal(group);
         this.encode = encode;
-        plain = new RenewedCommand.Form<>(RaftSession::propose, decode);
+        plain = new RenewedCommand.Form<>(RaftSession::propose, decode, true);
         stamped =
                 new RenewedCommand.Form<>(
                         RaftSession::proposeStamped,
                         result ->
                                 new TypedClient.StampedResult<>(
-                                        result.index(), decode.apply(result.answer())));
+                                        result.index(), decode.apply(result.answer())),
+                        true);
     }
 
     /**

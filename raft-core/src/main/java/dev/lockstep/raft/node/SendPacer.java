@@ -17,7 +17,12 @@ final class SendPacer {
     /** Whether the latest attempt has timed out. One command at a time then probes the group. */
     private boolean stalled;
 
-    private long neededNanos;
+    private long marginNanos;
+
+    /** The latest response time, and how many attempts were in flight when it began. */
+    private long responseNanos;
+
+    private int depth = 1;
     private long lastResultNanos;
     private long resumedNanos;
 
@@ -25,7 +30,8 @@ final class SendPacer {
     void reset(long nowNanos) {
         resumeAt = Integer.MAX_VALUE;
         stalled = false;
-        neededNanos = 0;
+        marginNanos = 0;
+        responseNanos = 0;
         lastResultNanos = nowNanos;
         resumedNanos = nowNanos;
     }
@@ -43,13 +49,15 @@ final class SendPacer {
         resumeAt = inFlight / 2;
     }
 
-    void succeeded(long sentNanos, long nowNanos, long timeoutNanos) {
+    void succeeded(long sentNanos, int depthAtSending, long nowNanos, long timeoutNanos) {
         long shortNanos = timeoutNanos / SHORT_WAIT_DIVISOR;
         if (nowNanos - lastResultNanos > shortNanos) {
             resumedNanos = nowNanos;
         }
         lastResultNanos = nowNanos;
-        neededNanos = shortNanos + 2 * Math.min(nowNanos - sentNanos, nowNanos - resumedNanos);
+        marginNanos = shortNanos;
+        responseNanos = Math.min(nowNanos - sentNanos, nowNanos - resumedNanos);
+        depth = Math.max(1, depthAtSending);
         resumeAt = stalled ? Integer.MAX_VALUE : resumeAt;
         stalled = false;
     }
@@ -57,16 +65,19 @@ final class SendPacer {
     void timedOut(long timeoutNanos) {
         stalled = true;
         resumeAt = 0;
-        neededNanos = timeoutNanos / SHORT_WAIT_DIVISOR;
+        marginNanos = timeoutNanos / SHORT_WAIT_DIVISOR;
+        responseNanos = 0;
     }
 
     /** Returns whether the group answers, so that a command is late only because of the load. */
     boolean hasResults() {
-        return neededNanos > 0 && !stalled;
+        return marginNanos > 0 && !stalled;
     }
 
-    /** Returns the time that a command must have left to be sent. */
-    long neededNanos() {
-        return neededNanos;
+    /**
+     * Returns the time that a command must have left: as on a leader, a quarter more than expected.
+     */
+    long neededNanos(int inFlight) {
+        return marginNanos + responseNanos / depth * Math.min(depth, inFlight + 1) * 5 / 4;
     }
 }

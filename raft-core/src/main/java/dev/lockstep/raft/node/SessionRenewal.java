@@ -11,6 +11,7 @@ import dev.lockstep.raft.model.SessionExpired;
 import dev.lockstep.raft.runtime.request.CallResources;
 import dev.lockstep.raft.runtime.request.DerivedCall;
 import dev.lockstep.raft.runtime.request.GuardedFuture;
+import dev.lockstep.raft.runtime.request.WriteOrder;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -38,6 +39,10 @@ final class SessionRenewal {
     private static final Comparator<RenewedCommand<?, ?>> BY_ORDER =
             Comparator.comparingLong(command -> command.order);
 
+    private static final AtomicLong LAST_ID = new AtomicLong();
+
+    final Object scope;
+    private final long id = LAST_ID.incrementAndGet();
     private final GroupClient group;
     private final CallResources resources;
     private final SerialSteps steps;
@@ -87,6 +92,7 @@ final class SessionRenewal {
     SessionRenewal(GroupClient group) {
         this.group = group;
         resources = OwnResources.of(group);
+        scope = resources.orderScope();
         steps = new SerialSteps(this::advance, resources);
     }
 
@@ -95,6 +101,13 @@ final class SessionRenewal {
             return ManagedFuture.failed(
                     new NotDone(Reason.CLOSED, "this session is closed; nothing was done"));
         }
+        return WriteOrder.before(scope) instanceof RenewedCommand<?, ?> earlier
+                        && !earlier.isIn(this)
+                ? earlier.append(payload, same -> start(same, form))
+                : start(payload, form);
+    }
+
+    <A, R> CompletableFuture<R> start(Payload payload, RenewedCommand.Form<A, R> form) {
         long nowNanos = resources.nanoTime();
         long order = lastOrder.incrementAndGet();
         if (lastOpening == null) {
@@ -115,6 +128,8 @@ final class SessionRenewal {
                 command.payload = payload.compact();
                 command.context = group.callTracer().captureContext();
                 waitingCount.incrementAndGet();
+                command.place =
+                        open == null && form.isInSession() ? null : WriteOrder.add(id, command);
                 steps.submit(() -> enqueue(command));
             }
         }
@@ -237,7 +252,7 @@ final class SessionRenewal {
         long nowNanos = resources.nanoTime();
         if (command.result.isDone()
                 || isOvertaken(command)
-                || command.deadlineNanos - nowNanos <= pacer.neededNanos()) {
+                || command.deadlineNanos - nowNanos <= pacer.neededNanos(inFlight.count())) {
             refuse(command, pacer.hasResults() ? overloaded() : notSent(command));
             return;
         }
@@ -247,10 +262,13 @@ final class SessionRenewal {
         resources.release(bytes); // the attempt is counted instead
         inFlight.begin();
         Objects.requireNonNull(command.context)
-                .execute(() -> sent[0] = send(command, open, nowNanos, mayWait));
+                .execute(
+                        () ->
+                                sent[0] =
+                                        WriteOrder.send(
+                                                () -> send(command, open, nowNanos, mayWait)));
         if (sent[0]) {
-            waiting.remove(command);
-            waitingCount.decrementAndGet();
+            dequeue(command);
         } else {
             inFlight.end();
             resources.readmit(bytes);
@@ -262,8 +280,10 @@ final class SessionRenewal {
     private <A> boolean send(
             RenewedCommand<A, ?> command, RaftSession open, long nowNanos, boolean mayWait) {
         command.sentNanos = nowNanos;
+        command.depth = inFlight.count();
         CompletableFuture<A> sent = command.sendIn(open);
         if (mayWait
+                && command.form.isInSession()
                 && sent.isCompletedExceptionally()
                 && is(sent.handle((response, cause) -> cause).join(), Reason.SESSION_FULL)) {
             command.waitAgain();
@@ -287,7 +307,7 @@ final class SessionRenewal {
             @Nullable A response,
             @Nullable Throwable cause) {
         RaftException known = cause == null ? null : RaftException.in(cause);
-        if (is(cause, Reason.SESSION_EXPIRED)) {
+        if (is(cause, Reason.SESSION_EXPIRED) && command.form.isInSession()) {
             steps.submit(() -> move(command, sentIn));
             return;
         }
@@ -296,7 +316,7 @@ final class SessionRenewal {
         }
         command.payload = Payload.EMPTY;
         command.hasEnded = true;
-        if (known instanceof SessionExpired) {
+        if (known instanceof SessionExpired && command.form.isInSession()) {
             steps.submit(() -> retire(sentIn));
         }
         inFlight.end();
@@ -324,7 +344,7 @@ final class SessionRenewal {
     private void learn(RenewedCommand<?, ?> command, @Nullable Throwable failure) {
         timed.remove(command);
         if (failure == null) {
-            pacer.succeeded(command.sentNanos, resources.nanoTime(), timeoutNanos());
+            pacer.succeeded(command.sentNanos, command.depth, resources.nanoTime(), timeoutNanos());
         } else if (is(failure, Reason.NO_LEADER) || failure.getClass() == OutcomeUnknown.class) {
             pacer.timedOut(timeoutNanos());
         }
@@ -363,10 +383,17 @@ final class SessionRenewal {
         }
     }
 
-    private void refuse(RenewedCommand<?, ?> command, NotDone cause) {
+    private void dequeue(RenewedCommand<?, ?> command) {
         waiting.remove(command);
-        timed.remove(command);
+        if (command.place != null) {
+            WriteOrder.remove(command.place, command);
+        }
         waitingCount.decrementAndGet();
+    }
+
+    private void refuse(RenewedCommand<?, ?> command, NotDone cause) {
+        dequeue(command);
+        timed.remove(command);
         resources.release(command.payload.size());
         command.payload = Payload.EMPTY;
         deliver(command, () -> command.result.completeExceptionally(cause));
@@ -450,7 +477,7 @@ final class SessionRenewal {
                         + group.id()
                         + " completes this session's commands more slowly than they are made, and"
                         + " would not finish this one within the timeout; nothing was done",
-                Duration.ofNanos(pacer.neededNanos() / 2));
+                Duration.ofNanos(pacer.neededNanos(inFlight.count()) / 2));
     }
 
     private NotDone notSent(RenewedCommand<?, ?> command) {

@@ -106,6 +106,11 @@ class RenewingSessionTest {
         }
 
         @Override
+        public Object orderScope() {
+            return this;
+        }
+
+        @Override
         public NotDone admit(int payloadBytes) {
             return memory.admit(payloadBytes);
         }

@@ -61,7 +61,18 @@ public final class ShardSession<C, R> implements AutoCloseable {
         if (closed) {
             lane.session.close(); // close may have missed it
         }
-        return lane.session.propose(command);
+        CompletableFuture<R> result = lane.session.propose(command);
+        // Another thread may have replaced the lane, whose session then refuses at once.
+        return lane.expiry != null && !closed && isRefusedAsClosed(result)
+                ? proposeTo(shard, command)
+                : result;
+    }
+
+    private static boolean isRefusedAsClosed(CompletableFuture<?> call) {
+        return call.isCompletedExceptionally()
+                && RaftException.in(call.handle((result, cause) -> cause).join())
+                        instanceof NotDone notDone
+                && notDone.reason() == NotDone.Reason.CLOSED;
     }
 
     /** Refuses further commands, and ends the session once its pending commands have finished. */

@@ -19,6 +19,9 @@ public interface CallResources extends Executor {
      */
     Runnable runAfter(long delayNanos, Runnable task);
 
+    /** Returns a value that is equal for all views of the group that keep one order of writes. */
+    Object orderScope();
+
     /** Counts a command among the group's pending calls and returns null, or returns a refusal. */
     @Nullable NotDone admit(int payloadBytes);
 

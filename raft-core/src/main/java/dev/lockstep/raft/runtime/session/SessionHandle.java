@@ -15,6 +15,7 @@ import dev.lockstep.raft.runtime.loop.HostFailure;
 import dev.lockstep.raft.runtime.request.DerivedCall;
 import dev.lockstep.raft.runtime.request.ProposalCall;
 import dev.lockstep.raft.runtime.request.ResultMapper;
+import dev.lockstep.raft.runtime.request.WriteOrder;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.ResultRelease;
 import java.util.Objects;
@@ -105,6 +106,10 @@ public final class SessionHandle {
 
     public <T> CompletableFuture<T> propose(Payload command, ResultMapper<T> mapper) {
         Objects.requireNonNull(command, "command");
+        WriteOrder.Waiting earlier = WriteOrder.before(group.context());
+        if (earlier != null) {
+            return earlier.append(command, same -> propose(same, mapper));
+        }
         int limit = group.context().options().maxSessionAnswers();
         long sequence = inFlight.next(limit);
         if (sequence == 0) {

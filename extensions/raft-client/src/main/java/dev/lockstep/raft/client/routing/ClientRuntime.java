@@ -129,6 +129,10 @@ public final class ClientRuntime {
         return loop;
     }
 
+    Object orderScope(String group) {
+        return Map.entry(this, group);
+    }
+
     CallbackThread callbacks() {
         return callbacks;
     }

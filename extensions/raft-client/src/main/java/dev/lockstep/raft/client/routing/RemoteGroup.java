@@ -15,6 +15,7 @@ import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.runtime.request.CallResources;
 import dev.lockstep.raft.runtime.request.DirectCalls;
 import dev.lockstep.raft.runtime.request.Reachability;
+import dev.lockstep.raft.runtime.request.WriteOrder;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.time.Duration;
 import java.util.Objects;
@@ -38,7 +39,7 @@ record RemoteGroup(
 
     @Override
     public CompletableFuture<Payload> propose(Payload command) {
-        return call(proposal(command), RemoteGroup::answer);
+        return write(proposal(command), command, RemoteGroup::answer);
     }
 
     @Override
@@ -53,7 +54,7 @@ record RemoteGroup(
 
     @Override
     public CompletableFuture<Stamped> proposeStamped(Payload command) {
-        return call(proposal(command), RemoteGroup::stamped);
+        return write(proposal(command), command, RemoteGroup::stamped);
     }
 
     @Override
@@ -85,7 +86,10 @@ record RemoteGroup(
     @Override
     public CompletableFuture<Payload> proposeOnce(SessionCommand command) {
         Objects.requireNonNull(command.session(), "session");
-        return call(new Request.ProposeOnce(id.name(), command), RemoteGroup::answer);
+        return write(
+                new Request.ProposeOnce(id.name(), command),
+                command.command(),
+                RemoteGroup::answer);
     }
 
     @Override
@@ -139,6 +143,11 @@ record RemoteGroup(
     }
 
     @Override
+    public Object orderScope() {
+        return client.orderScope(id.name());
+    }
+
+    @Override
     public @Nullable NotDone admit(int payloadBytes) {
         return client.admitWaiting(payloadBytes);
     }
@@ -156,6 +165,14 @@ record RemoteGroup(
     @Override
     public void execute(Runnable callback) {
         client.callbacks().execute(callback);
+    }
+
+    private <T> CompletableFuture<T> write(
+            Request.ToGroup request, Payload command, Function<Response, T> mapper) {
+        WriteOrder.Waiting earlier = completesDirectly() ? null : WriteOrder.before(orderScope());
+        return earlier == null
+                ? call(request, mapper)
+                : earlier.append(command, same -> call(request, mapper));
     }
 
     private <T> CompletableFuture<T> call(Request.ToGroup request, Function<Response, T> mapper) {

@@ -14,6 +14,7 @@ import dev.lockstep.raft.model.SessionExpired;
 import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.runtime.request.WriteOrder;
 import dev.lockstep.raft.runtime.session.SequenceWindow;
 import dev.lockstep.raft.spi.Abandonable;
 import dev.lockstep.raft.spi.ResultRelease;
@@ -104,6 +105,10 @@ final class RemoteSession implements RaftSession {
 
     private <T> CompletableFuture<T> propose(Payload command, Function<Response, T> mapper) {
         Objects.requireNonNull(command, "command");
+        WriteOrder.Waiting earlier = direct ? null : WriteOrder.before(client.orderScope(group));
+        if (earlier != null) {
+            return earlier.append(command, same -> propose(same, mapper));
+        }
         long sequence = unanswered.next(opened.maxAnswers());
         NotDone refused = refusal.get(); // only now, because closing waits for the unanswered
         if (sequence == 0) {

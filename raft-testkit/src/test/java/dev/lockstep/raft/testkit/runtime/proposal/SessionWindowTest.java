@@ -183,6 +183,17 @@ class SessionWindowTest {
                 .isGreaterThan(22_000 / costMillis);
     }
 
+    @Test
+    @Tag("slow")
+    @Tag("simulation")
+    void burstThatAPlainProposeFinishesInTimeIsNotRefused() {
+        Consumer<Duration> sleeper = cluster.sleeper();
+        start(() -> sleeper.accept(Duration.ofMillis(3)));
+        send(open(leader), 2500);
+        awaitOutcomes();
+        assertThat(outcomes).containsOnlyKeys("done");
+    }
+
     @ParameterizedTest
     @CsvSource({"stop, true", "stop, false", "kill, true", "kill, false"})
     void endOfItsHostEndsEveryCommand(String end, boolean opened) {
