@@ -4,7 +4,9 @@ import dev.lockstep.raft.model.NotDone;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.Lock;
+import java.util.function.Function;
 
 /**
  * A fair, reentrant, distributed lock with fencing tokens. Thread-safe. Conditions are not
@@ -62,6 +64,25 @@ public interface FencedLock extends Lock {
      * not queue.
      */
     CompletableFuture<Optional<Permit>> tryAcquireAsync(Duration timeout);
+
+    /**
+     * Acquires like {@link #acquireAsync}, runs a function, and releases when the stage that it
+     * returns has completed. The function normally runs on a callback thread, and should not block.
+     *
+     * <p>Cancel the future, or call {@code orTimeout} on it, to give up at any moment. If the
+     * function has not begun, it never runs. Otherwise its stage is not cancelled, and the lock
+     * stays held until that stage completes.
+     *
+     * @param work receives the permit, and returns a stage that completes once all its work has
+     *     stopped
+     * @return a future that completes after the release, with the stage's result or failure. It
+     *     fails with {@link LockLostException} if the lock was lost before the stage succeeded
+     * @since 0.10
+     */
+    default <T> CompletableFuture<T> withLockAsync(
+            Function<? super Permit, ? extends CompletionStage<T>> work) {
+        return ScopedCall.start(this, work);
+    }
 
     /** Acquires like {@link #tryAcquireAsync}, and waits for the result. */
     Optional<Permit> tryAcquire(Duration timeout) throws InterruptedException;

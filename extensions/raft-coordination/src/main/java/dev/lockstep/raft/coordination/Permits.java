@@ -81,6 +81,11 @@ final class Permits {
         return connection.expose(handle.result(), handle::abandon);
     }
 
+    <T> CompletableFuture<T> asStandingWork(CompletableFuture<T> call) {
+        connection.standingWork().until(call);
+        return call;
+    }
+
     Optional<Permit> acquire(PermitRequest request, @Nullable Duration timeout)
             throws InterruptedException {
         if (Thread.interrupted()) {
@@ -130,6 +135,8 @@ final class Permits {
         /** Set once the thread of a lock has asked for its token or its loss. */
         volatile boolean inUse;
 
+        private volatile boolean releasedByHolder;
+
         private Handle(Acquisition acquisition, CallTracer.Span span) {
             this.span = span;
             this.acquisition = acquisition;
@@ -177,7 +184,14 @@ final class Permits {
             }
         }
 
+        boolean wasReleasedByHolder() {
+            return releasedByHolder;
+        }
+
         private CompletableFuture<Void> release() {
+            if (isHeld()) {
+                releasedByHolder = true;
+            }
             disown();
             return acquisitions.release(acquisition);
         }

@@ -5,8 +5,10 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -207,6 +209,12 @@ final class QueueLock implements FencedLock {
     @Override
     public CompletableFuture<Optional<Permit>> tryAcquireAsync(Duration timeout) {
         return permits.tryAcquireAsync(request, timeout);
+    }
+
+    @Override
+    public <T> CompletableFuture<T> withLockAsync(
+            Function<? super Permit, ? extends CompletionStage<T>> work) {
+        return permits.asStandingWork(ScopedCall.start(this, work));
     }
 
     @Override
