@@ -18,21 +18,25 @@ import dev.lockstep.raft.model.EventsCompacted;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.HistoryPinning;
 import dev.lockstep.raft.node.Subscription;
+import dev.lockstep.raft.spi.ReadLevel;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * A sorted map with revisions, transactions, keys that expire and watches. Thread-safe.
  *
- * <p>Reads and writes are linearizable, and internal retries never apply a write twice. Calls fail
- * with {@link NotDone} or {@link OutcomeUnknown}. A revision is an index of the group's log:
- * revisions rise, but are not consecutive.
+ * <p>Writes are linearizable, and so are reads unless they are given another {@link ReadLevel}.
+ * Internal retries never apply a write twice. Calls fail with {@link NotDone} or {@link
+ * OutcomeUnknown}. A revision is an index of the group's log: revisions rise, but are not
+ * consecutive.
  *
  * <p>A key has 1 to 512 characters and a value at most 256 KiB. A transaction has at most 128
  * conditions and 128 writes per branch. Other sizes throw {@link IllegalArgumentException}.
@@ -50,12 +54,42 @@ public final class DistributedMap {
 
     /** Returns a key's value and revisions, if it exists. */
     public Optional<KeyValue> get(String key) {
-        return connection.await(read(key));
+        return get(key, ReadLevel.LINEARIZABLE);
     }
 
-    /** Reads like {@link #get} without blocking. */
+    /**
+     * Reads like {@link #get(String)} at another level, such as {@link #ownWrites}.
+     *
+     * @since 0.10
+     */
+    public Optional<KeyValue> get(String key, ReadLevel level) {
+        return connection.await(read(key, level));
+    }
+
+    /** Reads like {@link #get(String)} without blocking. */
     public CompletableFuture<Optional<KeyValue>> getAsync(String key) {
-        return connection.expose(read(key));
+        return getAsync(key, ReadLevel.LINEARIZABLE);
+    }
+
+    /**
+     * Reads like {@link #get(String, ReadLevel)} without blocking.
+     *
+     * @since 0.10
+     */
+    public CompletableFuture<Optional<KeyValue>> getAsync(String key, ReadLevel level) {
+        return connection.expose(read(key, level));
+    }
+
+    /**
+     * Returns a level that sees all that this {@link Coordination} has so far written to a map or
+     * read from one, without a round trip to a quorum. Call it again for each read. The writes of
+     * other clients may be missing for any length of time, even those of a lock's previous holder.
+     * Until the client has written or read, the level is {@code LINEARIZABLE}.
+     *
+     * @since 0.10
+     */
+    public ReadLevel ownWrites() {
+        return connection.seen().level();
     }
 
     /** Sets a value, detaches the key from any lease or TTL, and returns the revision. */
@@ -152,7 +186,7 @@ public final class DistributedMap {
      */
     public Transaction.Result commit(Transaction transaction) {
         return connection.await(
-                connection.submitTraced(MapFormat.commit(name, transaction), MapFormat::result));
+                connection.submitTraced(MapFormat.commit(name, transaction), this::result));
     }
 
     /**
@@ -160,22 +194,40 @@ public final class DistributedMap {
      * applied in the order of its calls. Once the future is cancelled, the write is not sent again.
      */
     public CompletableFuture<Transaction.Result> commitAsync(Transaction transaction) {
-        return connection.submitAsync(MapFormat.commit(name, transaction), MapFormat::result);
+        return connection.submitAsync(MapFormat.commit(name, transaction), this::result);
     }
 
     /**
      * Returns all keys with a prefix at one revision, even if they take many responses to fetch.
      *
      * @throws EventsCompacted if more changed during the call than the group retains; retry, or use
-     *     {@link #page}
+     *     {@link #page(String, String, int)}
      */
     public Listing list(String prefix) {
-        return connection.await(scan(prefix));
+        return list(prefix, ReadLevel.LINEARIZABLE);
     }
 
-    /** Reads like {@link #list} without blocking. */
+    /**
+     * Reads like {@link #list(String)} at another level.
+     *
+     * @since 0.10
+     */
+    public Listing list(String prefix, ReadLevel level) {
+        return connection.await(scan(prefix, level));
+    }
+
+    /** Reads like {@link #list(String)} without blocking. */
     public CompletableFuture<Listing> listAsync(String prefix) {
-        return connection.expose(scan(prefix));
+        return listAsync(prefix, ReadLevel.LINEARIZABLE);
+    }
+
+    /**
+     * Reads like {@link #list(String, ReadLevel)} without blocking.
+     *
+     * @since 0.10
+     */
+    public CompletableFuture<Listing> listAsync(String prefix, ReadLevel level) {
+        return connection.expose(scan(prefix, level));
     }
 
     /**
@@ -185,8 +237,17 @@ public final class DistributedMap {
      * @param limit the most keys to return; a page also ends once it reaches 256 KiB
      */
     public Listing page(String prefix, String afterKey, int limit) {
+        return page(prefix, afterKey, limit, ReadLevel.LINEARIZABLE);
+    }
+
+    /**
+     * Reads like {@link #page(String, String, int)} at another level.
+     *
+     * @since 0.10
+     */
+    public Listing page(String prefix, String afterKey, int limit, ReadLevel level) {
         Payload query = MapFormat.pageQuery(name, prefix, afterKey, limit);
-        return MapFormat.page(connection.await(connection.readTraced(query))).listing();
+        return connection.await(query(query, level, read -> MapFormat.page(read).listing()));
     }
 
     /**
@@ -238,20 +299,46 @@ public final class DistributedMap {
 
     private int deleteAll(Mutation deletion) {
         Payload command = MapFormat.commit(name, Transaction.of(deletion));
-        return connection.await(connection.submitTraced(command, MapFormat::deletedKeys));
+        return connection.await(
+                connection.submitTraced(
+                        command,
+                        response -> {
+                            Transaction.Result unused = result(response);
+                            return MapFormat.deletedKeys(response);
+                        }));
     }
 
-    private CompletableFuture<Listing> scan(String prefix) {
-        return connection.traced(
-                "read",
-                () ->
-                        MapScan.list(
-                                connection, HistoryPinning.pin(connection.group()), name, prefix));
+    private Transaction.Result result(Payload response) {
+        Transaction.Result result = MapFormat.result(response);
+        connection.seen().record(result.revision());
+        return result;
     }
 
-    private CompletableFuture<Optional<KeyValue>> read(String key) {
+    private CompletableFuture<Listing> scan(String prefix, ReadLevel level) {
+        Objects.requireNonNull(level, "level");
+        GroupClient view = HistoryPinning.pin(connection.group());
         return connection
-                .readTraced(MapFormat.get(name, key))
-                .thenApply(read -> MapFormat.entry(key, read.answer()));
+                .traced("read", () -> MapScan.list(connection, view, name, prefix, level))
+                .thenApply(
+                        listing -> {
+                            connection.seen().record(listing.revision());
+                            return listing;
+                        });
+    }
+
+    private CompletableFuture<Optional<KeyValue>> read(String key, ReadLevel level) {
+        return query(MapFormat.get(name, key), level, read -> MapFormat.entry(key, read.answer()));
+    }
+
+    private <T> CompletableFuture<T> query(
+            Payload query, ReadLevel level, Function<Stamped, T> decode) {
+        Objects.requireNonNull(level, "level");
+        return connection
+                .traced("read", () -> connection.read(connection.group(), query, level))
+                .thenApply(
+                        read -> {
+                            connection.seen().record(read.index());
+                            return decode.apply(read);
+                        });
     }
 }

@@ -12,6 +12,7 @@ import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.storage.FileStorage;
 import java.io.IOException;
 import java.lang.reflect.Method;
@@ -30,6 +31,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -131,6 +133,9 @@ class CallbackExecutorTest {
         arguments.put(Payload.class, Payload.of("v"));
         arguments.put(Transaction.class, Transaction.of(Write.delete("k")));
         arguments.put(Consumer.class, (Consumer<Object>) ignored -> {});
+        arguments.put(ReadLevel.class, ReadLevel.LOCAL);
+        arguments.put(
+                Function.class, (Function<Object, Object>) CompletableFuture::completedFuture);
         Stream.of(lease).forEach(each -> arguments.put(Lease.class, each));
         List<Method> methods =
                 Stream.of(type.getMethods())

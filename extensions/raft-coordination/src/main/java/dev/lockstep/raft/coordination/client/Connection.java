@@ -64,6 +64,7 @@ public final class Connection {
     private final Callbacks losses;
     private final EventLoop leaseLoop;
     private final SessionChannel session;
+    private final SeenRevision seen;
 
     /**
      * The order of each thread's last successful write. The value is of a JDK class, because a
@@ -111,6 +112,7 @@ public final class Connection {
         losses = Callbacks.create("coordination-losses", workers, overlap.forLosses());
         leaseLoop = loops.loop("coordination-leases");
         session = new SessionChannel(this);
+        seen = new SeenRevision(this.group);
     }
 
     public GroupClient group() {
@@ -143,6 +145,10 @@ public final class Connection {
     /** Returns an executor for application code that must not wait for {@link #callbacks}. */
     Callbacks newCallbacks(String name) {
         return Callbacks.create(name, workers, overlap);
+    }
+
+    public SeenRevision seen() {
+        return seen;
     }
 
     public BlockedCalls blockedCalls() {
@@ -259,9 +265,13 @@ public final class Connection {
 
     /** Performs a linearizable read through a pinned view of the group. */
     public CompletableFuture<Stamped> read(GroupClient view, Payload query) {
+        return read(view, query, ReadLevel.LINEARIZABLE);
+    }
+
+    public CompletableFuture<Stamped> read(GroupClient view, Payload query, ReadLevel level) {
         return closed
                 ? CompletableFuture.failedFuture(closedError())
-                : view.readStamped(query, ReadLevel.LINEARIZABLE);
+                : view.readStamped(query, level);
     }
 
     /** Makes one attempt at a command that needs no deduplication. */

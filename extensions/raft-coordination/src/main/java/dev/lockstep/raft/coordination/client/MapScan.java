@@ -9,6 +9,7 @@ import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.EventsCompacted;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.spi.ReadLevel;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -36,24 +37,35 @@ public final class MapScan {
     /** Lists through a pinned view, so that all pages are of one history. */
     public static CompletableFuture<Listing> list(
             Connection connection, GroupClient view, String map, String prefix) {
-        return new MapScan(connection, view, map, prefix).readAfter("");
+        return list(connection, view, map, prefix, ReadLevel.LINEARIZABLE);
     }
 
-    private CompletableFuture<Listing> readAfter(String key) {
+    /** Lists at a revision that is at least as fresh as the level demands. */
+    public static CompletableFuture<Listing> list(
+            Connection connection, GroupClient view, String map, String prefix, ReadLevel level) {
+        return new MapScan(connection, view, map, prefix).readAfter("", level);
+    }
+
+    private CompletableFuture<Listing> readAfter(String key, ReadLevel level) {
         return connection
-                .read(view, MapFormat.pageQuery(map, prefix, key, Integer.MAX_VALUE))
+                .read(view, MapFormat.pageQuery(map, prefix, key, Integer.MAX_VALUE), level)
                 .thenApply(MapFormat::page)
-                .thenCompose(this::add);
+                .thenCompose(page -> add(page, level));
     }
 
-    private CompletableFuture<Listing> add(MapFormat.Page page) {
+    private CompletableFuture<Listing> add(MapFormat.Page page, ReadLevel level) {
         Listing listing = page.listing();
         if (page.mapRevision() == 0) {
             return CompletableFuture.completedFuture(listing); // the whole map is empty by now
         }
         firstRevision = Math.min(firstRevision, listing.revision());
         listing.entries().forEach(entry -> entries.put(entry.key(), entry));
-        return listing.more() ? readAfter(entries.lastKey()) : replay(firstRevision, page);
+        // The next page may come from another replica, and must not be older.
+        ReadLevel next =
+                level.equals(ReadLevel.LINEARIZABLE)
+                        ? level
+                        : ReadLevel.sequential(listing.revision());
+        return listing.more() ? readAfter(entries.lastKey(), next) : replay(firstRevision, page);
     }
 
     private CompletableFuture<Listing> replay(long afterRevision, MapFormat.Page last) {

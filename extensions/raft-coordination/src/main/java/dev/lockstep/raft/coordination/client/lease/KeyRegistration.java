@@ -79,7 +79,12 @@ public final class KeyRegistration implements Registration {
                 connection.await(keeper.grant(LeaseTable.checkTtl(ttl), new CompletableFuture<>()));
         try {
             Payload command = MapFormat.commit(map, Transaction.of(put.withLease(lease.id())));
-            connection.await(connection.submit(command, MapFormat::result));
+            connection
+                    .seen()
+                    .record(
+                            connection
+                                    .await(connection.submit(command, MapFormat::result))
+                                    .revision());
         } catch (RuntimeException e) {
             CompletableFuture<Void> unused = keeper.revoke(lease);
             throw e;
