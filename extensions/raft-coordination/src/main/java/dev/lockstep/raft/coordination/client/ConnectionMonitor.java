@@ -104,6 +104,10 @@ public final class ConnectionMonitor<S> {
         private @Nullable Probe previous;
         private long currentNanos = connection.clock().nanoTime();
         private boolean inCallbacks;
+
+        /** The latest probe that was answered while another waited for the callbacks. */
+        private @Nullable Probe unconfirmed;
+
         private boolean warned;
         private boolean stopped;
 
@@ -173,7 +177,12 @@ public final class ConnectionMonitor<S> {
 
         /** One at a time, so that a blocked callback does not let them pile up. */
         private void confirmAfterCallbacks(Probe probe) {
-            if (!inCallbacks) {
+            if (inCallbacks) {
+                unconfirmed =
+                        unconfirmed == null || probe.sentNanos() - unconfirmed.sentNanos() > 0
+                                ? probe
+                                : unconfirmed;
+            } else {
                 inCallbacks = true;
                 connection.callbacks().execute(() -> connection.dispatch(() -> confirm(probe)));
             }
@@ -181,11 +190,22 @@ public final class ConnectionMonitor<S> {
 
         private void confirm(Probe probe) {
             inCallbacks = false;
-            if (!stopped
-                    && probe.sentNanos() - currentNanos >= 0
-                    && connection.clock().nanoTime() - probe.sentNanos() < limitNanos) {
+            if (stopped) {
+                return;
+            }
+            // To end a suspension, a probe must stay current until the next one can be answered.
+            long reserveNanos =
+                    states.suspended().equals(state) ? limitNanos / PROBES_PER_LIMIT : 0;
+            if (probe.sentNanos() - currentNanos >= 0
+                    && connection.clock().nanoTime() - probe.sentNanos()
+                            < limitNanos - reserveNanos) {
                 currentAsOf(probe.sentNanos());
                 change(states.connected());
+            }
+            Probe next = unconfirmed;
+            unconfirmed = null;
+            if (next != null) {
+                confirmAfterCallbacks(next);
             }
         }
 

@@ -75,6 +75,11 @@ public final class LeaseChannel {
         return ended || (own != null && !own.equals(group.history().orElse(own)));
     }
 
+    /** Returns whether a command cannot reach another history, in which its IDs are not ours. */
+    public boolean isTiedToHistory() {
+        return !hasEnded() && (session != null || history() != null);
+    }
+
     public void end() {
         ended = true;
     }

@@ -50,7 +50,7 @@ final class ClientLink {
                     if (method.getReturnType() == CompletableFuture.class) {
                         return relay(node.process, node.group, method, args);
                     }
-                    return method.isDefault()
+                    return method.isDefault() && !method.getName().equals("history")
                             ? InvocationHandler.invokeDefault(proxy, method, args)
                             : method.invoke(node.group, args);
                 });

@@ -293,6 +293,7 @@ public final class Acquisitions {
                 () -> {
                     feed.close();
                     leaseLost();
+                    keeper.revokeAfterMargin(granted); // it has no keys
                 };
         List.copyOf(active.values()).forEach(acquisition -> send(acquisition, granted));
     }

@@ -13,6 +13,12 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /** The holder's view of a lease. Its methods are thread-safe and lock-free. */
 public final class KeptLease {
+    /** Four steps per renewal, so that a quarter of the clients renew together. */
+    private static final int STEPS_PER_TTL = 20;
+
+    /** The wall clock has whole milliseconds, and both a renewal's step and the next use it. */
+    private static final long WALL_CLOCK_ERROR_NANOS = 2_000_000;
+
     private final long id;
     private final Duration ttl;
     private final Clock clock;
@@ -102,12 +108,25 @@ public final class KeptLease {
         }
     }
 
+    /**
+     * Moves the renewal back to a step of the wall clock, so that the hosts sync once for the
+     * renewals of many clients. A wrong wall clock only loses that saving.
+     */
     private void renewAfter(long sentNanos) {
-        renewAtNanos = sentNanos + ttl.toNanos() / 5;
+        long latestNanos = sentNanos + ttl.toNanos() / 5;
+        long stepNanos = Math.max(1, ttl.toNanos() / STEPS_PER_TTL);
+        long wallNanos = clock.wallMillis() * 1_000_000 + (latestNanos - clock.nanoTime());
+        long afterStepNanos = Math.floorMod(wallNanos, stepNanos);
+        boolean isAboutOnTheNextStep = stepNanos - afterStepNanos <= WALL_CLOCK_ERROR_NANOS;
+        renewAtNanos = isAboutOnTheNextStep ? latestNanos : latestNanos - afterStepNanos;
+    }
+
+    private long validityNanos() {
+        return ttl.toNanos() / 10 * 9;
     }
 
     /** The last tenth of the TTL is the margin for clock drift and for the notification. */
-    private long validityNanos() {
-        return ttl.toNanos() / 10 * 9;
+    long marginNanos() {
+        return ttl.toNanos() - validityNanos();
     }
 }

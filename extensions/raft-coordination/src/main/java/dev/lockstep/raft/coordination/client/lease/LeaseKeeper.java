@@ -184,6 +184,31 @@ public final class LeaseKeeper {
         }
     }
 
+    /**
+     * Revokes a lost lease once its holder has had the margin in which to stop, and no earlier than
+     * it would expire without an outage. After an outage, the group would keep it for another TTL.
+     */
+    void revokeAfterMargin(KeptLease lost) {
+        if (connection.isClosed() || !lost.channel.isTiedToHistory()) {
+            return;
+        }
+        long leftNanos = Math.max(0, lost.deadlineNanos() - clock.nanoTime());
+        connection.after(
+                leftNanos + lost.marginNanos(),
+                () ->
+                        Connection.when(
+                                Retry.startAfterWrites(
+                                        connection,
+                                        () ->
+                                                lost.channel.propose(
+                                                        LeaseTable.revoke(List.of(lost.id()))),
+                                        failure -> !lost.channel.hasEnded()),
+                                revoked -> {},
+                                failure ->
+                                        LOG.debug(
+                                                "Lease {} is left to expire", lost.id(), failure)));
+    }
+
     /** Gives up all leases. The group keeps them until the caller sends the result. */
     public LeaseRevocation close() {
         LeaseChannel open = openChannel();
