@@ -45,6 +45,8 @@ final class HazelcastAdapter implements Adapter {
             throws InterruptedException {
         Config config = new Config().setClusterName(CLUSTER);
         PROPERTIES.forEach(config::setProperty);
+        // Hazelcast would move a CP leader after 60 s, which fails a cell that runs on a member.
+        config.setProperty("hazelcast.raft.leadership.rebalance.period", "" + Integer.MAX_VALUE);
         config.getCPSubsystemConfig().setCPMemberCount(servers.size()).setGroupSize(servers.size());
         NetworkConfig network = config.getNetworkConfig();
         network.setPort(servers.get(index).peer()).setPortAutoIncrement(false);
