@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.Lock;
+import java.util.function.LongSupplier;
 
 /** Runs the servers and clients of one system. */
 interface Adapter {
@@ -36,10 +37,14 @@ interface Adapter {
      *
      * @param local opens a client that is embedded in the server, or else connected only to it
      * @param leads tells whether the server leads the group that has the locks
+     * @param syncs returns how often the server has synced its log, by its own metrics
      * @param ownWorkloads the workloads inside the server that only this system has, by name
      */
     record Server(
-            Callable<Client> local, Callable<Boolean> leads, Map<String, Workload> ownWorkloads) {}
+            Callable<Client> local,
+            Callable<Boolean> leads,
+            LongSupplier syncs,
+            Map<String, Workload> ownWorkloads) {}
 
     /** A thread-safe client. */
     interface Client {

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.benchmarks.coordination;
 
+import dev.lockstep.raft.benchmarks.replication.CpuTime;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,14 +19,18 @@ import picocli.CommandLine.Parameters;
 /**
  * Measures locks, watches and remote writes, on one system after another.
  *
- * <p>Each cell is a closed loop. With the defaults, they are:
+ * <p>Each cell except the first is a closed loop. With the defaults, they are:
  *
  * <ul>
+ *   <li>{@code idle}: 64 clients lock and unlock once, one after another, and then stay connected.
+ *       The result is the rate at which a server syncs its log.
  *   <li>{@code uncontended}: 64 clients lock and unlock one lock each. The pair of calls counts as
  *       one operation.
  *   <li>{@code contended}: 64 clients lock and unlock the same lock, with an empty critical
  *       section.
  *   <li>{@code single}: one client locks and unlocks, while the others stay connected.
+ *   <li>{@code handover}: one client unlocks while another waits. Latency runs from the start of
+ *       the unlock until the waiter has the lock.
  *   <li>{@code watch}: one client writes a key. Latency runs from the start of the write until
  *       another client's listener is called.
  *   <li>{@code members}: a waiter for a lock, and then a watcher, run on the leader and on a
@@ -34,15 +39,17 @@ import picocli.CommandLine.Parameters;
  *       from the leader's process. Only Lockstep has this cell.
  * </ul>
  *
- * <p>A run first checks mutual exclusion: all clients compete for one lock and hold it for 5 ms
- * each. It then warms up every cell, and finally measures each once. Two holders at any time, a
+ * <p>A run starts with {@code idle}. It then checks mutual exclusion: all clients compete for one
+ * lock and hold it for 5 ms each. With {@code --young}, it next measures every other cell without a
+ * warm-up. It then warms up those cells, and finally measures each once. {@code JIT} is the
+ * compilers' share of the CPU time of all four processes, on Linux. Two holders at any time, a
  * missing or extra notification, a failed call or the exit of a server fails the run.
  *
  * <p>Each process runs in its own directory under {@code DIRECTORY/run-*}, where its data and
  * {@code output.log} remain until you delete them.
  */
 @CommandLine.Command(
-        name = "benchmarks/coordination",
+        name = "benchmarks/run coordination",
         sortOptions = false,
         showDefaultValues = true)
 public final class CoordinationBenchmark implements Callable<Integer> {
@@ -53,6 +60,7 @@ public final class CoordinationBenchmark implements Callable<Integer> {
                     "-Xmx512m",
                     "-XX:+UseG1GC",
                     "-XX:+AlwaysPreTouch",
+                    "-XX:-UseDynamicNumberOfCompilerThreads",
                     "--add-modules=java.se",
                     "--add-exports=java.base/jdk.internal.ref=ALL-UNNAMED",
                     "--add-opens=java.base/java.lang=ALL-UNNAMED",
@@ -61,9 +69,11 @@ public final class CoordinationBenchmark implements Callable<Integer> {
                     "--add-opens=jdk.management/com.sun.management.internal=ALL-UNNAMED");
 
     private enum Cell {
+        IDLE,
         UNCONTENDED,
         CONTENDED,
         SINGLE,
+        HANDOVER,
         WATCH,
         MEMBERS,
         WRITES
@@ -72,8 +82,11 @@ public final class CoordinationBenchmark implements Callable<Integer> {
     @Parameters(paramLabel = "DIRECTORY", description = "Receives a new subdirectory for each run.")
     private Path directory = Path.of("");
 
-    @Option(names = "--systems", split = ",", description = "Systems, in the order of the run.")
-    private List<Product> systems = new ArrayList<>(List.of(Product.values()));
+    @Option(
+            names = "--systems",
+            split = ",",
+            description = "Systems or commit hashes, in the order of the run.")
+    private List<Subject> systems = new ArrayList<>(Subject.PRODUCTS);
 
     @Option(names = "--cells", split = ",", description = "Cells, in the order of the run.")
     private List<Cell> cells = new ArrayList<>(List.of(Cell.values()));
@@ -84,6 +97,9 @@ public final class CoordinationBenchmark implements Callable<Integer> {
     @Option(names = "--connections", description = "Client instances. Default: one per thread.")
     private @Nullable Integer connections;
 
+    @Option(names = "--young", description = "Also measures each cell before the warm-up.")
+    private boolean young;
+
     @Option(names = "--warm-up", description = "Seconds of warm-up per cell.")
     private double warmUpSeconds = 6;
 
@@ -93,11 +109,16 @@ public final class CoordinationBenchmark implements Callable<Integer> {
     @Option(names = "--jvm", description = "An additional flag for every server and client JVM.")
     private List<String> extraFlags = new ArrayList<>();
 
+    @SuppressWarnings("UnusedVariable") // picocli reads it
+    @Option(names = "--help", usageHelp = true, description = "Prints this help.")
+    private boolean help;
+
     private CoordinationBenchmark() {}
 
     /** Runs the benchmark. Exits with 1 if a system failed, or 2 if an argument is invalid. */
     public static void main(String[] arguments) {
         CommandLine command = new CommandLine(new CoordinationBenchmark());
+        command.registerConverter(Subject.class, Subject::parse);
         System.exit(command.setCaseInsensitiveEnumValuesAllowed(true).execute(arguments));
     }
 
@@ -110,8 +131,11 @@ public final class CoordinationBenchmark implements Callable<Integer> {
         if (!(seconds >= 0.1 && warmUpSeconds >= 0.1)) {
             return invalid("--seconds and --warm-up must be at least 0.1");
         }
-        List<Product> selected =
-                systems.stream().distinct().filter(each -> !workloads(each).isEmpty()).toList();
+        List<Subject> selected =
+                systems.stream()
+                        .distinct()
+                        .filter(each -> cells.contains(Cell.IDLE) || !workloads(each).isEmpty())
+                        .toList();
         if (selected.isEmpty()) {
             return invalid("only lockstep has the cell 'writes'; add it to --systems");
         }
@@ -128,7 +152,7 @@ public final class CoordinationBenchmark implements Callable<Integer> {
                 seconds);
         Report report = new Report();
         int status = 0;
-        for (Product system : selected) {
+        for (Subject system : selected) {
             report.heading(system);
             try (Cluster cluster = new Cluster()) {
                 cluster.start(system, run.resolve(system.toString()), flags, clients, instances);
@@ -142,31 +166,45 @@ public final class CoordinationBenchmark implements Callable<Integer> {
         return status;
     }
 
-    private void measure(Product system, Cluster cluster, Report report)
+    private void measure(Subject system, Cluster cluster, Report report)
             throws IOException, InterruptedException {
+        // Before any load, whose stalls would bring the clients' keep-alives into step.
+        if (cells.contains(Cell.IDLE)) {
+            report.idle(cluster.idleSyncsPerSecond(duration(seconds)));
+        }
         cluster.run(Worker.EXCLUSION, duration(0.5));
         System.out.println("  mutual exclusion: verified");
+        if (young) {
+            measureCells(system, "young", cluster, report);
+        }
         // All warm-ups come first, because a new workload makes the JIT recompile shared code.
         for (String workload : workloads(system)) {
             cluster.run(workload, duration(warmUpSeconds));
         }
+        measureCells(system, "warm", cluster, report);
+    }
+
+    private void measureCells(Subject system, String phase, Cluster cluster, Report report)
+            throws IOException, InterruptedException {
         for (String workload : workloads(system)) {
+            CpuTime before = cluster.cpuTime();
             Result result = cluster.run(workload, duration(seconds));
             if (result.perSecond() == 0) {
                 throw new IOException(workload + " completed no operation; raise --seconds");
             }
-            report.add(system, workload, result);
+            double jitPercent = cluster.cpuTime().minus(before).compilingPercent();
+            report.add(system, phase, workload, result, jitPercent);
         }
     }
 
-    private List<String> workloads(Product system) {
+    private List<String> workloads(Subject system) {
         List<String> names = new ArrayList<>();
         for (Cell cell : new LinkedHashSet<>(cells)) {
             if (cell == Cell.MEMBERS) {
                 names.addAll(MemberWorkloads.NAMES);
-            } else if (cell != Cell.WRITES) {
+            } else if (cell != Cell.WRITES && cell != Cell.IDLE) {
                 names.add(cell.name().toLowerCase(Locale.ROOT));
-            } else if (system == Product.LOCKSTEP) {
+            } else if (cell == Cell.WRITES && system.product() == Product.LOCKSTEP) {
                 names.addAll(List.of(WriteWorkload.REMOTE, WriteWorkload.EMBEDDED));
             }
         }

@@ -3,8 +3,10 @@ package dev.lockstep.raft.benchmarks.coordination;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Properties;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
@@ -14,6 +16,7 @@ import org.apache.zookeeper.AddWatchMode;
 import org.apache.zookeeper.Version;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.client.FourLetterWordMain;
+import org.apache.zookeeper.server.ServerMetrics;
 import org.apache.zookeeper.server.embedded.ZooKeeperServerEmbedded;
 
 /** Curator on ZooKeeper, with the timing of ZooKeeper's sample configuration. */
@@ -51,7 +54,17 @@ final class CuratorAdapter implements Adapter {
             Thread.sleep(100);
         }
         Ports own = servers.get(index);
-        return new Server(() -> connectTo(own), () -> leader(servers).equals(own), Map.of());
+        return new Server(
+                () -> connectTo(own),
+                () -> leader(servers).equals(own),
+                CuratorAdapter::syncs,
+                Map.of());
+    }
+
+    private static long syncs() {
+        Map<String, Object> metrics = new HashMap<>();
+        ServerMetrics.getMetrics().getMetricsProvider().dump(metrics::put);
+        return (Long) Objects.requireNonNull(metrics.get("cnt_fsynctime"));
     }
 
     @Override

@@ -60,7 +60,7 @@ final class HazelcastAdapter implements Adapter {
                 .awaitUntilDiscoveryCompleted(1, TimeUnit.MINUTES)) {
             throw new IllegalStateException("the CP subsystem did not form within a minute");
         }
-        return new Server(() -> clientOf(member), () -> leads(member), Map.of());
+        return new Server(() -> clientOf(member), () -> leads(member), () -> 0, Map.of());
     }
 
     /** No public method tells the leader of a CP group. */

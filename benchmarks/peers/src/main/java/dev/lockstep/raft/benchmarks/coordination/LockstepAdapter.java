@@ -59,6 +59,7 @@ final class LockstepAdapter implements Adapter {
         return new Server(
                 () -> clientOf(embedded),
                 () -> locks.status().role() == Role.LEADER,
+                () -> registry.get("lockstep.log.write").timer().count(),
                 Map.of(WriteWorkload.EMBEDDED, window -> writeIfLeader(writes, window)));
     }
 

@@ -16,6 +16,15 @@ public final class Worker {
 
     static final String EXCLUSION = "exclusion";
 
+    /** Lets each client lock and unlock once, at different times. */
+    static final String FIRST_LOCKS = "first-locks";
+
+    /** Asks a server for the number of its syncs, instead of a {@link Result}. */
+    static final String SYNCS = "syncs";
+
+    /** The time between two keep-alives of a Lockstep client: a fifth of the default TTL. */
+    static final Duration KEEP_ALIVE_PERIOD = Duration.ofSeconds(2);
+
     private Worker() {}
 
     /** Arguments: system, ports, and then "server INDEX" or "clients THREADS CONNECTIONS". */
@@ -27,20 +36,27 @@ public final class Worker {
         Adapter adapter = Product.valueOf(arguments[0]).adapter();
         List<Ports> servers = Ports.parse(arguments[1]);
         int number = Integer.parseInt(arguments[3]);
-        Map<String, Workload> workloads =
-                arguments[2].equals("server")
-                        ? serverWorkloads(adapter, servers, number)
-                        : clientWorkloads(adapter, servers, number, Integer.parseInt(arguments[4]));
-        return request -> {
-            Window window = new Window(Duration.ofMillis(request.millis()), System::nanoTime);
-            Objects.requireNonNull(workloads.get(request.workload())).run(window);
-            return window.result();
-        };
+        if (arguments[2].equals("clients")) {
+            int connections = Integer.parseInt(arguments[4]);
+            var workloads = clientWorkloads(adapter, servers, number, connections);
+            return request -> run(workloads, request);
+        }
+        Adapter.Server server = adapter.serve(number, servers, Path.of("data").toAbsolutePath());
+        var workloads = serverWorkloads(adapter, servers, server, number);
+        return request ->
+                request.workload().equals(SYNCS)
+                        ? server.syncs().getAsLong()
+                        : run(workloads, request);
+    }
+
+    private static Result run(Map<String, Workload> workloads, Request request) throws Exception {
+        Window window = new Window(Duration.ofMillis(request.millis()), System::nanoTime);
+        Objects.requireNonNull(workloads.get(request.workload())).run(window);
+        return window.result();
     }
 
     private static Map<String, Workload> serverWorkloads(
-            Adapter adapter, List<Ports> servers, int index) throws Exception {
-        Adapter.Server server = adapter.serve(index, servers, Path.of("data").toAbsolutePath());
+            Adapter adapter, List<Ports> servers, Adapter.Server server, int index) {
         var onMember = new MemberWorkloads(server, index, () -> adapter.connect(servers));
         Map<String, Workload> workloads = new HashMap<>(server.ownWorkloads());
         MemberWorkloads.NAMES.forEach(
@@ -66,8 +82,21 @@ public final class Worker {
         workloads.put("uncontended", new LockWorkload(separate, false, () -> {}));
         workloads.put("contended", new LockWorkload(shared, true, () -> {}));
         workloads.put("single", new LockWorkload(separate.subList(0, 1), false, () -> {}));
+        Adapter.Client other = adapter.connect(servers);
+        workloads.put("watch", new WatchWorkload(clients.get(0), other, "watched"));
         workloads.put(
-                "watch", new WatchWorkload(clients.get(0), adapter.connect(servers), "watched"));
+                "handover",
+                new HandoverWorkload(clients.get(0).mutex("handed"), other.mutex("handed")));
+        workloads.put(FIRST_LOCKS, window -> lockInTurn(separate.subList(0, connections)));
         return workloads;
+    }
+
+    /** Clients that started together would send their keep-alives together, and share syncs. */
+    private static void lockInTurn(List<Adapter.Mutex> mutexes) throws Exception {
+        for (Adapter.Mutex mutex : mutexes) {
+            mutex.lock().run();
+            mutex.unlock().run();
+            Thread.sleep(KEEP_ALIVE_PERIOD.toMillis() / mutexes.size());
+        }
     }
 }

@@ -17,7 +17,7 @@ import java.util.Optional;
  * @param compiling the part spent in JIT compiler threads, or zero without {@link #PER_THREAD}
  * @param threads the time of each other thread, by its ID
  */
-record CpuTime(Duration total, Duration compiling, Map<String, Duration> threads) {
+public record CpuTime(Duration total, Duration compiling, Map<String, Duration> threads) {
     /** Whether the operating system reports the time of each thread. */
     static final boolean PER_THREAD = Files.isDirectory(Path.of("/proc/self/task"));
 
@@ -26,7 +26,7 @@ record CpuTime(Duration total, Duration compiling, Map<String, Duration> threads
     /** The position of the user time after the thread's name. The system time follows it. */
     private static final int USER_TICKS = 11;
 
-    static CpuTime of(List<ProcessHandle> processes) throws IOException {
+    public static CpuTime of(List<ProcessHandle> processes) throws IOException {
         Duration total = Duration.ZERO;
         long ticks = 0;
         Map<String, Duration> threads = new HashMap<>();
@@ -48,7 +48,7 @@ record CpuTime(Duration total, Duration compiling, Map<String, Duration> threads
                 .reduce(Duration.ZERO, Duration::plus);
     }
 
-    CpuTime minus(CpuTime earlier) {
+    public CpuTime minus(CpuTime earlier) {
         Map<String, Duration> since = new HashMap<>(threads);
         since.replaceAll((id, time) -> time.minus(earlier.threads.getOrDefault(id, Duration.ZERO)));
         return new CpuTime(total.minus(earlier.total), compiling.minus(earlier.compiling), since);
@@ -58,7 +58,7 @@ record CpuTime(Duration total, Duration compiling, Map<String, Duration> threads
         return threads.values().stream().max(Duration::compareTo).orElse(Duration.ZERO);
     }
 
-    double compilingPercent() {
+    public double compilingPercent() {
         return total.isZero() ? 0 : 100.0 * compiling.toNanos() / total.toNanos();
     }
 
