@@ -31,6 +31,7 @@ class ManualSamplesTest {
                         "README.md",
                         "docs/guides",
                         "docs/operations",
+                        "docs/reference/coordination.md",
                         "docs/reference/errors.md",
                         "docs/reference/migration.md",
                         "docs/reference/rocksdb.md",
