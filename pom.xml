@@ -72,6 +72,7 @@
         <slf4j.version>2.0.20</slf4j.version>
         <spring-boot-3.version>3.5.16</spring-boot-3.version>
         <spring-boot-4.version>4.1.3</spring-boot-4.version>
+        <spring-framework.version>6.2.19</spring-framework.version>
         <spring-integration.version>6.5.10</spring-integration.version>
         <shedlock.version>6.9.2</shedlock.version>
         <micrometer-tracing.version>1.6.9</micrometer-tracing.version>

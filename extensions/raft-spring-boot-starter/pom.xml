@@ -79,6 +79,12 @@
             </exclusions>
         </dependency>
         <dependency>
+            <groupId>org.springframework</groupId>
+            <artifactId>spring-tx</artifactId>
+            <version>${spring-framework.version}</version>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
             <groupId>net.javacrumbs.shedlock</groupId>
             <artifactId>shedlock-core</artifactId>
             <version>${shedlock.version}</version>
@@ -194,6 +200,7 @@
                                         <include>dev.lockstep</include>
                                         <include>org.springframework.boot</include>
                                         <include>org.springframework.integration:spring-integration-core</include>
+                                        <include>org.springframework:spring-tx</include>
                                         <include>io.micrometer:micrometer-tracing</include>
                                         <include>net.javacrumbs.shedlock:shedlock-core</include>
                                         <include>com.fasterxml.jackson.core:jackson-annotations:*:jar:provided</include>

@@ -27,7 +27,8 @@ import org.springframework.core.env.ConfigurableEnvironment;
     CoordinationConfiguration.class,
     ShardsConfiguration.class,
     TracingConfiguration.class,
-    HealthConfiguration.class
+    HealthConfiguration.class,
+    WithLockAutoConfiguration.class
 })
 public final class LockstepAutoConfiguration {
     LockstepAutoConfiguration() {}

@@ -1,0 +1,170 @@
+package dev.lockstep.raft.spring;
+
+import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.coordination.LockLostException;
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
+import org.springframework.aop.support.StaticMethodMatcherPointcut;
+import org.springframework.cache.interceptor.CacheInterceptor;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Locks the {@link WithLock} methods of one bean, with two pieces of advice.
+ *
+ * <p>The outer one takes and releases the lock. It goes directly before the advice for transactions
+ * and caches, whatever their order, so that retries, security checks and {@code @Async} stay
+ * outside the lock. The inner one goes last. It sees the transaction in which the method really
+ * runs, be that its own or its caller's, and makes it keep the lock.
+ */
+final class LockInterceptor {
+    private static final boolean HAS_TRANSACTIONS =
+            ClassUtils.isPresent(
+                    "org.springframework.transaction.support.TransactionSynchronization",
+                    LockInterceptor.class.getClassLoader());
+
+    private static final ThreadLocal<Call> CURRENT = new ThreadLocal<>();
+
+    private final Class<?> target;
+    private final Map<Method, LockedMethod> methods;
+    private final Supplier<Coordination> coordination;
+
+    private static final class Call {
+        final LockedMethod method;
+        final LockHold hold;
+
+        /** The exception of the method itself. */
+        @Nullable Throwable failure;
+
+        Call(LockedMethod method, LockHold hold) {
+            this.method = method;
+            this.hold = hold;
+        }
+    }
+
+    LockInterceptor(
+            Class<?> target,
+            Map<Method, LockedMethod> methods,
+            Supplier<Coordination> coordination) {
+        this.target = target;
+        this.methods = methods;
+        this.coordination = coordination;
+    }
+
+    static LockHold currentHold() {
+        return currentCall().hold;
+    }
+
+    private static Call currentCall() {
+        Call call = CURRENT.get();
+        if (call == null) {
+            throw new IllegalStateException(
+                    "this thread holds no lock of a @WithLock method. Call the method on an injected"
+                            + " bean, because a call on 'this' takes no lock, and ask for the token"
+                            + " on the method's own thread");
+        }
+        return call;
+    }
+
+    void addTo(Advised proxy) {
+        long outside =
+                Arrays.stream(proxy.getAdvisors())
+                        .takeWhile(advisor -> !needsLock(advisor.getAdvice()))
+                        .count();
+        proxy.addAdvisor((int) outside, advisor(this::lock));
+        proxy.addAdvisor(advisor(LockInterceptor::run));
+    }
+
+    private static boolean needsLock(Object advice) {
+        return advice instanceof CacheInterceptor
+                || (HAS_TRANSACTIONS && TransactionHold.beginsTransactions(advice));
+    }
+
+    private Advisor advisor(MethodInterceptor advice) {
+        return new DefaultPointcutAdvisor(
+                new StaticMethodMatcherPointcut() {
+                    @Override
+                    public boolean matches(Method method, Class<?> type) {
+                        return find(method) != null;
+                    }
+                },
+                advice);
+    }
+
+    /** Returns the annotated method that a proxy's method leads to, if any. */
+    @Nullable LockedMethod find(Method invoked) {
+        LockedMethod method = methods.get(AopUtils.getMostSpecificMethod(invoked, target));
+        return method != null ? method : methods.get(invoked);
+    }
+
+    private @Nullable Object lock(MethodInvocation invocation) throws Throwable {
+        LockedMethod method = Objects.requireNonNull(find(invocation.getMethod()));
+        Call call = new Call(method, method.acquire(coordination.get(), invocation.getArguments()));
+        Object result;
+        try {
+            result = proceedAs(call, invocation);
+        } catch (Throwable thrown) {
+            // A checked exception leads to a commit, whose refusal would take its place.
+            Throwable failure =
+                    thrown instanceof LockLostException && call.failure != null
+                            ? call.failure
+                            : thrown;
+            try {
+                call.hold.release();
+            } catch (RuntimeException e) {
+                failure.addSuppressed(e);
+            }
+            throw failure;
+        }
+        try {
+            call.hold.release();
+        } catch (LockLostException e) {
+            throw new LockLostException(
+                    method + " has returned and is not rolled back, but " + e.getMessage());
+        }
+        return result;
+    }
+
+    private static @Nullable Object proceedAs(Call call, MethodInvocation invocation)
+            throws Throwable {
+        Call enclosing = CURRENT.get();
+        CURRENT.set(call);
+        try {
+            return invocation.proceed();
+        } finally {
+            if (enclosing == null) {
+                CURRENT.remove();
+            } else {
+                CURRENT.set(enclosing);
+            }
+        }
+    }
+
+    private static @Nullable Object run(MethodInvocation invocation) throws Throwable {
+        Call call = currentCall();
+        call.failure = null;
+        call.hold.checkedToken(); // the wait for a connection may have outlasted the lock
+        if (HAS_TRANSACTIONS) {
+            TransactionHold.register(call.hold);
+        }
+        Object result;
+        try {
+            result = invocation.proceed();
+        } catch (Throwable thrown) {
+            call.failure = thrown;
+            throw thrown;
+        }
+        call.method.checkResult(result);
+        call.hold.checkedToken();
+        return result;
+    }
+}

@@ -1,0 +1,171 @@
+package dev.lockstep.raft.spring;
+
+import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.coordination.FencedLock;
+import dev.lockstep.raft.model.NotDone;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.InitializingBean;
+import org.springframework.boot.convert.DurationStyle;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.expression.ExpressionException;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.StringValueResolver;
+
+/** A {@link WithLock} method that can be guarded, with its parsed attributes. Thread-safe. */
+final class LockedMethod {
+    private static final Pattern LIFECYCLE = Pattern.compile("PostConstruct|PreDestroy");
+
+    /** Spring looks up the bean of an event listener by name, and so finds the proxy. */
+    private static final Pattern CALLBACK = Pattern.compile("Scheduled|(?!.*Event).+Listener");
+
+    private static final String FINISH_INSIDE =
+            ", whose work can outlast the lock. Finish the work in the method and return a plain"
+                    + " value, or use the asynchronous calls of FencedLock";
+
+    private final Method method;
+    private final LockKey key;
+    private final @Nullable Duration waitTime;
+
+    /** Throws {@link IllegalStateException} if the method of that class cannot be guarded. */
+    LockedMethod(Class<?> type, Method method, Method annotated, StringValueResolver placeholders) {
+        this.method = method;
+        checkInterceptable(type);
+        checkSynchronous(type);
+        WithLock annotation = Objects.requireNonNull(annotated.getAnnotation(WithLock.class));
+        String expression = annotation.key();
+        try {
+            this.key = new LockKey(expression, method, annotated);
+        } catch (ExpressionException | IllegalArgumentException e) {
+            throw unguardable("its key \"" + expression + "\" is invalid: " + e.getMessage());
+        }
+        String time = annotation.waitTime();
+        try {
+            this.waitTime = parseTime(placeholders.resolveStringValue(time));
+        } catch (IllegalArgumentException e) {
+            throw unguardable("its waitTime \"" + time + "\" is invalid: " + e.getMessage());
+        }
+    }
+
+    private void checkInterceptable(Class<?> type) {
+        int modifiers = method.getModifiers();
+        if ((modifiers & (Modifier.PRIVATE | Modifier.STATIC | Modifier.FINAL)) != 0) {
+            throw unguardable(
+                    "a proxy cannot intercept a private, static or final method. Remove that"
+                            + " modifier; in Kotlin, add 'open'");
+        }
+        if (Proxy.isProxyClass(type)) {
+            return;
+        }
+        if (Modifier.isFinal(type.getModifiers()) || (type.isSealed() && !type.isInterface())) {
+            throw unguardable(
+                    "a proxy cannot extend the final or sealed class "
+                            + type.getName()
+                            + ". Remove that modifier; in Kotlin, add 'open'");
+        }
+        if ((modifiers & (Modifier.PUBLIC | Modifier.PROTECTED)) == 0
+                && !method.getDeclaringClass().getPackageName().equals(type.getPackageName())) {
+            throw unguardable("it is not visible in " + type.getName() + ". Make it public");
+        }
+        if (hasAnnotation(LIFECYCLE)
+                || (InitializingBean.class.isAssignableFrom(type)
+                        && ClassUtils.hasMethod(InitializingBean.class, method))) {
+            throw unguardable(
+                    "Spring calls a lifecycle method without the proxy. Do the work in an"
+                            + " @EventListener, for example of ApplicationReadyEvent");
+        }
+    }
+
+    private void checkSynchronous(Class<?> type) {
+        if (Arrays.stream(method.getParameterTypes())
+                .map(Class::getName)
+                .anyMatch("kotlin.coroutines.Continuation"::equals)) {
+            throw unguardable("it is a suspending function" + FINISH_INSIDE);
+        }
+        ResolvableType result = ResolvableType.forMethodReturnType(method, type);
+        if (LazyResults.isLazy(result.toClass())
+                || Arrays.stream(result.getGenerics())
+                        .anyMatch(element -> LazyResults.isLazy(element.toClass()))) {
+            throw unguardable("it returns " + result + FINISH_INSIDE);
+        }
+    }
+
+    private static @Nullable Duration parseTime(@Nullable String text) {
+        if (text == null || text.isBlank()) {
+            return null;
+        }
+        Duration time = DurationStyle.detectAndParse(text.strip());
+        if (time.isNegative() || (!time.isZero() && text.strip().matches("\\+?\\d+"))) {
+            throw new IllegalArgumentException(
+                    "it must have a unit and must not be negative, as in 5s or 500ms");
+        }
+        return time;
+    }
+
+    /** Returns whether a scheduler or a message listener container calls the method. */
+    boolean isCallback() {
+        return hasAnnotation(CALLBACK);
+    }
+
+    private boolean hasAnnotation(Pattern simpleName) {
+        return MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY)
+                .stream()
+                .anyMatch(each -> simpleName.matcher(each.getType().getSimpleName()).matches());
+    }
+
+    LockHold acquire(Coordination coordination, @Nullable Object[] arguments) {
+        String name;
+        FencedLock lock;
+        try {
+            name = key.evaluate(arguments);
+            lock = coordination.lock(name);
+        } catch (ExpressionException | IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    this + " did not run, because its key is invalid: " + e.getMessage(), e);
+        }
+        try {
+            if (waitTime == null) {
+                lock.lockInterruptibly();
+            } else if (!lock.tryLock(
+                    TimeUnit.NANOSECONDS.convert(waitTime), TimeUnit.NANOSECONDS)) {
+                throw notAcquired(name, " within " + waitTime.toMillis() + " ms", null);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw notAcquired(name, ": its thread was interrupted", e);
+        } catch (NotDone e) {
+            throw notAcquired(name, ": " + e.getMessage(), e);
+        }
+        return new LockHold(lock, name);
+    }
+
+    private LockNotAcquiredException notAcquired(
+            String name, String detail, @Nullable Exception cause) {
+        return new LockNotAcquiredException(
+                this + " did not run, because it did not get lock " + name + detail, cause);
+    }
+
+    /** Refuses a lazy result that the declared type has concealed. */
+    void checkResult(@Nullable Object result) {
+        if (result != null && LazyResults.isLazy(result.getClass())) {
+            throw unguardable("it has returned " + result.getClass().getName() + FINISH_INSIDE);
+        }
+    }
+
+    IllegalStateException unguardable(String reason) {
+        return new IllegalStateException("@WithLock cannot guard " + this + ", because " + reason);
+    }
+
+    @Override
+    public String toString() {
+        return ClassUtils.getQualifiedMethodName(method);
+    }
+}
