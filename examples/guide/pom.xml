@@ -15,6 +15,11 @@
     <name>Lockstep example: guide</name>
     <description>The Java samples of the manual.</description>
 
+    <properties>
+        <!-- The key of @WithLock refers to parameters by name. -->
+        <maven.compiler.parameters>true</maven.compiler.parameters>
+    </properties>
+
     <dependencies>
         <dependency>
             <groupId>dev.lockstep</groupId>
@@ -43,6 +48,11 @@
         <dependency>
             <groupId>dev.lockstep</groupId>
             <artifactId>raft-spring-boot-starter</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>org.springframework</groupId>
+            <artifactId>spring-jdbc</artifactId>
+            <version>${spring-framework.version}</version>
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
