@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.Lock;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A fair, reentrant, distributed lock with fencing tokens. Thread-safe. Conditions are not
@@ -79,7 +80,7 @@ public interface FencedLock extends Lock {
      *     fails with {@link LockLostException} if the lock was lost before the stage succeeded
      * @since 0.10
      */
-    default <T> CompletableFuture<T> withLockAsync(
+    default <T extends @Nullable Object> CompletableFuture<T> withLockAsync(
             Function<? super Permit, ? extends CompletionStage<T>> work) {
         return ScopedCall.start(this, work);
     }

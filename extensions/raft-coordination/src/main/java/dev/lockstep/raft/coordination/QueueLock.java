@@ -212,7 +212,7 @@ final class QueueLock implements FencedLock {
     }
 
     @Override
-    public <T> CompletableFuture<T> withLockAsync(
+    public <T extends @Nullable Object> CompletableFuture<T> withLockAsync(
             Function<? super Permit, ? extends CompletionStage<T>> work) {
         return permits.asStandingWork(ScopedCall.start(this, work));
     }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * One call of {@link FencedLock#withLockAsync}. The permit never passes through the caller's
  * future, so a cancellation cannot lose it.
  */
-final class ScopedCall<T> {
+final class ScopedCall<T extends @Nullable Object> {
     private final Function<? super Permit, ? extends CompletionStage<T>> work;
     private final CompletableFuture<T> result;
 
@@ -23,7 +23,7 @@ final class ScopedCall<T> {
         this.result = result;
     }
 
-    static <T> CompletableFuture<T> start(
+    static <T extends @Nullable Object> CompletableFuture<T> start(
             FencedLock lock, Function<? super Permit, ? extends CompletionStage<T>> work) {
         Objects.requireNonNull(work, "work");
         CompletableFuture<Permit> request = lock.acquireAsync();

@@ -6,6 +6,7 @@ import dev.lockstep.raft.coordination.client.LeaseOrigins;
 import dev.lockstep.raft.coordination.state.lease.PermitTable;
 import dev.lockstep.raft.spi.Clock;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -58,11 +59,15 @@ public final class KeptLease {
         return lost;
     }
 
+    private Validity current() {
+        return Objects.requireNonNull(validity.get());
+    }
+
     /** Reads the clock, because after a pause the caller may run before any timer does. */
     public boolean isValid() {
-        for (Validity seen = validity.get(); seen.valid(); seen = validity.get()) {
+        for (Validity seen = current(); seen.valid(); seen = current()) {
             if (clock.nanoTime() - seen.deadlineNanos() < 0 && !channel.hasEnded()) {
-                return validity.get().valid();
+                return current().valid();
             }
             validity.compareAndSet(seen, new Validity(seen.deadlineNanos(), false));
         }
@@ -94,12 +99,12 @@ public final class KeptLease {
     }
 
     long deadlineNanos() {
-        return validity.get().deadlineNanos();
+        return current().deadlineNanos();
     }
 
     /** Counts from the time of sending, since the leader cannot have started to count earlier. */
     void acknowledged(long sentNanos) {
-        Validity seen = validity.get();
+        Validity seen = current();
         Validity extended = new Validity(sentNanos + validityNanos(), true);
         if (isValid()
                 && extended.deadlineNanos() - seen.deadlineNanos() > 0
