@@ -1,5 +1,6 @@
 package dev.lockstep.raft.spi;
 
+import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
 
@@ -44,5 +45,37 @@ public interface StateHasher {
          * replica opens or the replicas' schemes differ.
          */
         Map<Long, Long> parts();
+
+        /**
+         * Identifies the contents of the snapshot that the state machine has last written or
+         * restored, or that there is none. The default, 0, means unknown.
+         *
+         * @since 0.10
+         */
+        default long snapshotId() {
+            return 0;
+        }
+
+        /**
+         * Returns the parts that the restored snapshot lacked, and that later commands have filled
+         * for some values only. A voter that opens with such a part counts as differing while
+         * another voter lacks the part and has another {@link #snapshotId}. It is called after
+         * {@link #parts}.
+         *
+         * @since 0.10
+         */
+        default List<SplitPart> splitParts() {
+            return List.of();
+        }
     }
+
+    /**
+     * A part whose values depend on the snapshot from which a replica has started.
+     *
+     * @param name the name that operators see
+     * @param key its key in {@link InParts#parts}
+     * @param parentKey the key of the part that encloses it
+     * @since 0.10
+     */
+    record SplitPart(String name, long key, long parentKey) {}
 }

@@ -6,7 +6,10 @@ import static dev.lockstep.raft.jackson.StateDigest.combine;
 import dev.lockstep.raft.jackson.Column.Location;
 import dev.lockstep.raft.jackson.Column.Step;
 import dev.lockstep.raft.jackson.TermCache.Terms;
+import dev.lockstep.raft.spi.StateHasher.SplitPart;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -23,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * those of a shared value can be reused. Any change here needs a new version in {@link Columns}.
  */
 final class ColumnDigest {
+    private final List<Column> all;
     private final Capture capture;
     private final StateDigest digest;
 
@@ -31,28 +35,60 @@ final class ColumnDigest {
     /** Where {@link #sum} last put each column's term. */
     private final int[] positions;
 
+    // The columns in which some record has an empty component, and a filled one.
+    private final BitSet empty = new BitSet();
+    private final BitSet filled = new BitSet();
+
     private int[] columns = new int[64];
     private long[] hashes = new long[64];
     private int size;
     private long work;
 
-    private ColumnDigest(List<Layout> layouts, int columnCount, Capture capture) {
+    private ColumnDigest(List<Layout> layouts, List<Column> all, Capture capture) {
+        this.all = all;
         this.capture = capture;
         this.digest = new StateDigest(layouts, capture);
-        this.positions = new int[columnCount];
-        this.remembered = new TermCache(columnCount);
+        this.positions = new int[all.size()];
+        this.remembered = new TermCache(all.size());
+    }
+
+    /** Hashes the columns of a capture. */
+    static ColumnDigest of(List<Layout> layouts, List<Column> columns, Capture capture) {
+        ColumnDigest terms = new ColumnDigest(layouts, columns, capture);
+        terms.add(columns.get(0), capture.value(0), terms.digest.contents(0));
+        return terms;
     }
 
     /** Returns the hash of every column by its key, which is 0 if it holds no value. */
-    static Map<Long, Long> of(List<Layout> layouts, List<Column> columns, Capture capture) {
-        ColumnDigest terms = new ColumnDigest(layouts, columns.size(), capture);
-        terms.add(columns.get(0), capture.value(0), terms.digest.contents(0));
+    Map<Long, Long> parts() {
         Map<Long, Long> parts = new HashMap<>();
-        columns.forEach(column -> parts.put(column.key, 0L));
-        for (int i = 0; i < terms.size; i++) {
-            parts.merge(columns.get(terms.columns[i]).key, terms.hashes[i], Long::sum);
+        all.forEach(column -> parts.put(column.key, 0L));
+        for (int i = 0; i < size; i++) {
+            parts.merge(all.get(columns[i]).key, hashes[i], Long::sum);
         }
         return parts;
+    }
+
+    /** Returns those of some components that are empty in some records, and filled in others. */
+    List<SplitPart> splitParts(UnusedComponents candidates) {
+        List<SplitPart> splits = new ArrayList<>();
+        for (Column parent : all) {
+            if (parent.steps == null || !(parent.layout.shape instanceof RecordShape shape)) {
+                continue;
+            }
+            for (Step step : parent.steps) {
+                Column column = step.target();
+                if (step.recursion() == 0
+                        && empty.get(column.index)
+                        && filled.get(column.index)
+                        && candidates.contains(shape, step.part())) {
+                    String field = parent.layout.components[step.part()].field().getName();
+                    String name = shape.type().getSimpleName() + "." + field;
+                    splits.add(new SplitPart(name, column.key, parent.key));
+                }
+            }
+        }
+        return splits;
     }
 
     private void add(Column column, @Nullable Object value, int slot) {
@@ -117,12 +153,21 @@ final class ColumnDigest {
             } else {
                 value = layout.components[i].of(record);
             }
+            (isEmpty(layout, i, value, contents) ? empty : filled).set(steps[i].target().index);
             if (value != null && layout.parts[i].kind == Layout.Kind.OPTIONAL) {
                 value = ((Optional<?>) value).orElse(null);
                 contents = contents == CONSTANT ? CONSTANT : digest.contents(contents + 1);
             }
             follow(steps[i], value, contents);
         }
+    }
+
+    /** A collection may have changed since the capture, so its slots decide. */
+    private boolean isEmpty(Layout record, int part, @Nullable Object value, int slot) {
+        Layout layout = record.parts[part];
+        return layout.isCollection() && slot != CONSTANT && !record.components[part].nullable()
+                ? Capture.firstItem(layout, slot) == capture.next(slot)
+                : UnusedComponents.isEmpty(record.components[part], value);
     }
 
     /** Returns the number of items. */

@@ -168,8 +168,13 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
         }
     }
 
-    @SuppressWarnings({"unchecked", "NullAway"}) // the shape is that of T; a result may be null
     T read(InputStream source) throws IOException {
+        return read(source, null);
+    }
+
+    /** Reads a value, and records what a state leaves unused. */
+    @SuppressWarnings({"unchecked", "NullAway"}) // the shape is that of T; a result may be null
+    T read(InputStream source, @Nullable UnusedComponents unused) throws IOException {
         Marks marks = purpose == Purpose.STATE ? new Marks(source) : null;
         JsonFactory factory = purpose.isLimited() ? REQUESTS : OTHERS;
         try (JsonParser in = factory.createParser(marks == null ? source : marks)) {
@@ -178,7 +183,7 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
                 T value =
                         (T)
                                 shape.read(
-                                        marks == null ? in : new SnapshotParser(in, marks),
+                                        marks == null ? in : new SnapshotParser(in, marks, unused),
                                         purpose,
                                         initial);
                 if (in.nextToken() != null) {

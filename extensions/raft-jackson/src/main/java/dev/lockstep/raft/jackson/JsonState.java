@@ -4,11 +4,15 @@ import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateHasher;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
+import java.util.zip.CheckedOutputStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,6 +27,11 @@ final class JsonState<S> implements StateHasher {
     private final StateAudit audit = new StateAudit();
     private boolean warnedOfFile;
 
+    /** The checksum of the latest snapshot, which is never negative. */
+    private volatile long snapshotChecksum = -1;
+
+    private UnusedComponents unused = new UnusedComponents();
+
     JsonState(JsonFormat<S> format, Supplier<S> state) {
         this.format = format;
         this.state = state;
@@ -33,6 +42,21 @@ final class JsonState<S> implements StateHasher {
     /** Refuses a state that cannot be stored, with the path to the reason. */
     void check(S initial) {
         Capture unused = Capturer.capture(layouts.get(0), initial, array -> array);
+    }
+
+    /**
+     * Reads a snapshot.
+     *
+     * @param isFinal whether the result becomes the state as it is. Otherwise the caller may fill
+     *     unused components, as a migration does
+     */
+    S restore(InputStream in, boolean isFinal) throws IOException {
+        CheckedInputStream checked = new CheckedInputStream(in, new CRC32C());
+        UnusedComponents found = new UnusedComponents();
+        S restored = format.read(checked, isFinal ? found : null);
+        snapshotChecksum = checked.getChecksum().getValue();
+        unused = found;
+        return restored;
     }
 
     SnapshotSource snapshot() {
@@ -88,7 +112,9 @@ final class JsonState<S> implements StateHasher {
                                     }
                                 });
                 rebuilder.checkArrayHolders();
-                format.write((S) new StandIns(capture, arrays, rebuilder, shared).state(), out);
+                CheckedOutputStream checked = new CheckedOutputStream(out, new CRC32C());
+                format.write((S) new StandIns(capture, arrays, rebuilder, shared).state(), checked);
+                snapshotChecksum = checked.getChecksum().getValue();
             } catch (StackOverflowError e) {
                 throw Capturer.tooDeep();
             }
@@ -114,7 +140,11 @@ final class JsonState<S> implements StateHasher {
     @Override
     public InParts capture() {
         Capture capture = Capturer.capture(layouts.get(0), state.get(), StateDigest::ofBytes);
+        UnusedComponents candidates = unused;
+        long snapshotId = snapshotChecksum + 2; // never 0
         return new InParts() {
+            private List<SplitPart> splits = List.of();
+
             @Override
             public long getAsLong() {
                 try {
@@ -128,10 +158,23 @@ final class JsonState<S> implements StateHasher {
             @Override
             public Map<Long, Long> parts() {
                 try {
-                    return ColumnDigest.of(layouts, Columns.of(layouts.get(0)), capture);
+                    ColumnDigest digest =
+                            ColumnDigest.of(layouts, Columns.of(layouts.get(0)), capture);
+                    splits = digest.splitParts(candidates);
+                    return digest.parts();
                 } catch (StackOverflowError e) {
                     throw Capturer.tooDeep();
                 }
+            }
+
+            @Override
+            public long snapshotId() {
+                return snapshotId;
+            }
+
+            @Override
+            public List<SplitPart> splitParts() {
+                return splits;
             }
         };
     }

@@ -11,6 +11,7 @@ import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.lang.reflect.Method;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -122,6 +123,15 @@ public abstract class JsonStateMachine<S, C, Q, R> extends TypedStateMachine<C, 
 
     @Override
     public void restore(DataInputStream in) throws IOException {
-        setState(format.read(in));
+        setState(stored.restore(in, !mayOverrideRestore()));
+    }
+
+    private boolean mayOverrideRestore() {
+        try {
+            Method restore = getClass().getMethod("restore", DataInputStream.class);
+            return !restore.getDeclaringClass().equals(JsonStateMachine.class);
+        } catch (NoSuchMethodException e) {
+            return true; // a native image need not know the method
+        }
     }
 }

@@ -226,7 +226,7 @@ final class RecordShape extends Shape {
         if (purpose == Purpose.STATE && !warnedOfChangedValue) {
             warnOfChangedValue(record, values);
         }
-        return in instanceof SnapshotParser snapshot ? snapshot.shared(record) : record;
+        return in instanceof SnapshotParser snapshot ? snapshot.shared(this, record) : record;
     }
 
     private @Nullable Object partOf(@Nullable Object record, Component component) {

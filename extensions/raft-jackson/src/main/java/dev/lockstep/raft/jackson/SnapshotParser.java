@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class SnapshotParser extends JsonParserDelegate {
     private final ValuePool pool = new ValuePool();
     private final Marks marks;
+    private final @Nullable UnusedComponents unused;
     private final Map<Integer, Object> byId = new HashMap<>();
     private @Nullable Object initial;
 
@@ -25,8 +26,9 @@ final class SnapshotParser extends JsonParserDelegate {
     private int hash;
 
     /** Creates the parser. The delegate must read from the marks. */
-    SnapshotParser(JsonParser in, Marks marks) {
+    SnapshotParser(JsonParser in, Marks marks, @Nullable UnusedComponents unused) {
         super(in);
+        this.unused = unused;
         this.marks = marks;
     }
 
@@ -78,7 +80,10 @@ final class SnapshotParser extends JsonParserDelegate {
     }
 
     /** Returns the record that ends at the current token, or the earlier one with its mark. */
-    Object shared(Object record) {
+    Object shared(RecordShape shape, Object record) {
+        if (unused != null) {
+            unused.restored(shape, record);
+        }
         Marks.Mark mark = takeMark();
         Object earlier = mark == null ? null : byId.putIfAbsent(mark.id(), record);
         return earlier != null && earlier.getClass() == record.getClass() ? earlier : record;

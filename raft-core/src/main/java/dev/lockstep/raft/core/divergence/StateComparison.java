@@ -378,6 +378,9 @@ public final class StateComparison {
         if (own == null || !HashRound.hasMachine(own)) {
             return Standing.PENDING;
         }
+        if (configurations.membership().isVoter(replica) && willDiffer(own, round)) {
+            return Standing.DIFFERS;
+        }
         if (isInMajority(replica, round)) {
             return Standing.CLEARED;
         }
@@ -391,6 +394,13 @@ public final class StateComparison {
             return Standing.PENDING; // a comparison in parts follows
         }
         return standingWithoutMajority(replica, own, round);
+    }
+
+    /** Returns whether a voter that may serve would differ once it ran the same release. */
+    private boolean willDiffer(StateHash own, HashRound round) {
+        return fullVoters()
+                .filter(voter -> round.of(voter) != null && trust(voter, round) != Standing.DIFFERS)
+                .anyMatch(voter -> SplitParts.willDiffer(own, round.reportOf(voter).hash()));
     }
 
     /**

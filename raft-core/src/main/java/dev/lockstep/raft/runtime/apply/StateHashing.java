@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.core.divergence.ComparisonKind;
+import dev.lockstep.raft.core.divergence.SplitParts;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.GroupTasks;
@@ -8,6 +9,7 @@ import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.StateHasher;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -80,6 +82,7 @@ public final class StateHashing {
     private volatile long skippedIndex;
     private volatile boolean hasWarned;
     private volatile boolean mayHaveParts = true;
+    private volatile List<String> splitNames = List.of();
 
     /**
      * Creates the hashing of one replica.
@@ -126,6 +129,11 @@ public final class StateHashing {
     /** Returns false if the latest capture could not be hashed in parts. Thread-safe. */
     public boolean mayHaveParts() {
         return mayHaveParts;
+    }
+
+    /** Returns the names of the split parts in the latest hash in parts. Thread-safe. */
+    public List<String> splitNames() {
+        return splitNames;
     }
 
     /** Returns whether other groups' hashes have displaced one since the last call. Thread-safe. */
@@ -225,12 +233,23 @@ public final class StateHashing {
             return whole;
         }
         Map<Long, Long> parts = new TreeMap<>();
-        inParts.parts().forEach((key, hash) -> parts.put(key + version * VERSION_SCHEME, hash));
+        long offset = version * VERSION_SCHEME;
+        inParts.parts().forEach((key, hash) -> parts.put(key + offset, hash));
         if (parts.size() > StateHasher.InParts.MAX_PARTS) {
             throw new IllegalStateException(
                     "the state hasher returned "
                             + parts.size()
                             + " parts, which is more than MAX_PARTS");
+        }
+        List<StateHasher.SplitPart> splits = inParts.splitParts();
+        if (inParts.snapshotId() != 0
+                && parts.size() + splits.size() < StateHasher.InParts.MAX_PARTS) {
+            SplitParts.putSnapshot(parts, whole.scheme(), inParts.snapshotId());
+            splits.forEach(
+                    part ->
+                            SplitParts.putSplit(
+                                    parts, part.key() + offset, part.parentKey() + offset));
+            splitNames = splits.stream().map(StateHasher.SplitPart::name).distinct().toList();
         }
         return whole.withParts(parts);
     }

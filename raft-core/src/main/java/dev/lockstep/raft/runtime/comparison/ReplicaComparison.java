@@ -196,7 +196,21 @@ public final class ReplicaComparison {
         }
     }
 
-    private void publish(ComparisonStatus status, long afterIndex) {
+    /** Names the split parts of a state that differs. */
+    private ComparisonStatus explained(ComparisonStatus status) {
+        StateHashing hashing = applier.hashing();
+        return status.standing() == Standing.DIFFERS
+                        && hashing != null
+                        && !hashing.splitNames().isEmpty()
+                ? new ComparisonStatus(
+                        Standing.DIFFERS,
+                        String.join(" or ", hashing.splitNames()),
+                        status.scheme())
+                : status;
+    }
+
+    private void publish(ComparisonStatus result, long afterIndex) {
+        ComparisonStatus status = explained(result);
         Standing before = core.ownStanding();
         Standing now = status.standing();
         if (!isRunning()) {

@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result so far of a replica's opening comparison.
  *
- * @param cause why the state has not been compared, or null if it has been or will be
+ * @param cause why the state has not been compared, or which split parts a differing state has;
+ *     otherwise null
  * @param scheme that of the hash which has differed, if one has
  */
 public record ComparisonStatus(Standing standing, @Nullable String cause, long scheme) {
@@ -32,7 +33,14 @@ public record ComparisonStatus(Standing standing, @Nullable String cause, long s
         return switch (standing) {
             case PENDING -> "waits for its state to be compared with the other replicas'";
             case DIFFERS ->
-                    "has a state that differs from the other replicas', so it votes but"
+                    "has a state that differs from the other replicas'"
+                            + (cause == null
+                                    ? ""
+                                    : " (or will differ, if this release has added "
+                                            + cause
+                                            + ": only the commands after this host's snapshot have"
+                                            + " filled it)")
+                            + ", so it votes but"
                             + " serves no read, and no write unless another replica leads. If this"
                             + " host runs a new release, roll it back. If this state is right or"
                             + " the other host is lost, restart the host once with"
