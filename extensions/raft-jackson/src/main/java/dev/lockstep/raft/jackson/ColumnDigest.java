@@ -69,8 +69,12 @@ final class ColumnDigest {
         return parts;
     }
 
-    /** Returns those of some components that are empty in some records, and filled in others. */
-    List<SplitPart> splitParts(UnusedComponents candidates) {
+    /**
+     * Returns those of the candidates that some record has filled.
+     *
+     * @param onlySplit whether they must also be empty in another record
+     */
+    List<SplitPart> filled(UnusedComponents candidates, boolean onlySplit) {
         List<SplitPart> splits = new ArrayList<>();
         for (Column parent : all) {
             if (parent.steps == null || !(parent.layout.shape instanceof RecordShape shape)) {
@@ -79,7 +83,7 @@ final class ColumnDigest {
             for (Step step : parent.steps) {
                 Column column = step.target();
                 if (step.recursion() == 0
-                        && empty.get(column.index)
+                        && (empty.get(column.index) || !onlySplit)
                         && filled.get(column.index)
                         && candidates.contains(shape, step.part())) {
                     String field = parent.layout.components[step.part()].field().getName();

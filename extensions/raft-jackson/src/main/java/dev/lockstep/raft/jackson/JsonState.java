@@ -1,5 +1,7 @@
 package dev.lockstep.raft.jackson;
 
+import static java.util.stream.Collectors.joining;
+
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateHasher;
 import java.io.DataOutputStream;
@@ -32,6 +34,9 @@ final class JsonState<S> implements StateHasher {
 
     private UnusedComponents unused = new UnusedComponents();
 
+    /** Whether the latest snapshot is the restored one, and no warning has followed it. */
+    private volatile boolean mayWarn;
+
     JsonState(JsonFormat<S> format, Supplier<S> state) {
         this.format = format;
         this.state = state;
@@ -56,6 +61,7 @@ final class JsonState<S> implements StateHasher {
         S restored = format.read(checked, isFinal ? found : null);
         snapshotChecksum = checked.getChecksum().getValue();
         unused = found;
+        mayWarn = true;
         return restored;
     }
 
@@ -115,6 +121,7 @@ final class JsonState<S> implements StateHasher {
                 CheckedOutputStream checked = new CheckedOutputStream(out, new CRC32C());
                 format.write((S) new StandIns(capture, arrays, rebuilder, shared).state(), checked);
                 snapshotChecksum = checked.getChecksum().getValue();
+                mayWarn = false;
             } catch (StackOverflowError e) {
                 throw Capturer.tooDeep();
             }
@@ -129,6 +136,19 @@ final class JsonState<S> implements StateHasher {
         @Override
         public void close() {
             arrays.close();
+        }
+    }
+
+    /** Parts are hashed while a deploy changes the types, so these components may be new. */
+    private void warnOnce(List<SplitPart> filled) {
+        if (mayWarn && !filled.isEmpty()) {
+            mayWarn = false;
+            LOG.warn(
+                    "{} had no value in this host's snapshot, and later commands have filled it. If"
+                            + " this release has added it, stop the deploy and roll back, because"
+                            + " hosts with other snapshots can get other values. See 'Changing an"
+                            + " effect or an encoding' in docs/operations/upgrading.md",
+                    filled.stream().map(SplitPart::name).distinct().collect(joining(" and ")));
         }
     }
 
@@ -160,7 +180,8 @@ final class JsonState<S> implements StateHasher {
                 try {
                     ColumnDigest digest =
                             ColumnDigest.of(layouts, Columns.of(layouts.get(0)), capture);
-                    splits = digest.splitParts(candidates);
+                    splits = digest.filled(candidates, true);
+                    warnOnce(digest.filled(candidates, false));
                     return digest.parts();
                 } catch (StackOverflowError e) {
                     throw Capturer.tooDeep();

@@ -2,13 +2,17 @@ package dev.lockstep.raft.jackson;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
 import com.fasterxml.jackson.annotation.JsonAlias;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.runtime.LoggedLines;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.ForwardingStateMachine;
+import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import java.io.DataInputStream;
@@ -16,6 +20,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -250,9 +255,59 @@ class NewComponentDeployTest {
     }
 
     @Test
-    void passesIfEveryCommandOverwritesTheComponent() {
+    void passesWithAWarningIfEveryCommandOverwritesTheComponent() {
         startWithStaggeredSnapshots();
-        assertPasses(() -> next((state, seat) -> new Next(sell(state, seat, false).sales(), seat)));
+        try (LoggedLines log = new LoggedLines(JsonStateMachine.class, Level.WARN)) {
+            assertPasses(
+                    () -> next((state, seat) -> new Next(sell(state, seat, false).sales(), seat)));
+            assertThat(log.messages()).isNotEmpty().allMatch(line -> line.startsWith("Next.last "));
+        }
+    }
+
+    @Test
+    void safeChangePassesSilentlyWhileAMemberIsDown() {
+        startWithStaggeredSnapshots();
+        cluster.stop("n3");
+        replicas = List.of("n1", "n2");
+        try (LoggedLines log = new LoggedLines(JsonStateMachine.class, Level.WARN)) {
+            assertPasses(NewComponentDeployTest::switched);
+            assertThat(log.messages()).isEmpty();
+        }
+    }
+
+    @Test
+    void passesBesideHostsThatDoNotIdentifyTheirSnapshots() {
+        start(() -> withoutSnapshotId(old()));
+        replicas.forEach(node -> on(node).snapshot().join());
+        sell(2);
+        assertPasses(NewComponentDeployTest::dating);
+    }
+
+    /** Hashes as Lockstep 0.9 does. */
+    private static StateMachine withoutSnapshotId(StateMachine machine) {
+        record Parts(StateHasher.InParts state) implements StateHasher.InParts {
+            @Override
+            public long getAsLong() {
+                return state.getAsLong();
+            }
+
+            @Override
+            public Map<Long, Long> parts() {
+                return state.parts();
+            }
+        }
+        record Hasher(long scheme, StateHasher hasher) implements StateHasher {
+            @Override
+            public InParts capture() {
+                return new Parts((InParts) hasher.capture());
+            }
+        }
+        return new ForwardingStateMachine(machine) {
+            @Override
+            public StateHasher stateHasher() {
+                return new Hasher(machine.stateHasher().scheme(), machine.stateHasher());
+            }
+        };
     }
 
     @Test
