@@ -178,6 +178,56 @@ class ReplayDifferenceTest {
         }
     }
 
+    interface Brief {
+        record Receipt(String item) {}
+    }
+
+    interface Full {
+        record Receipt(String item, String note) {}
+    }
+
+    private static final class Receipts<R> extends JsonStateMachine<Old, Add, String, R> {
+        private final R result;
+
+        Receipts(Codecs<Add, String, R> codecs, R result) {
+            super(codecs, Old.class, new Old(Map.of()));
+            this.result = result;
+        }
+
+        @Override
+        protected R apply(Add add, Command entry, EventSink events) {
+            return result;
+        }
+
+        @Override
+        protected R read(String item) {
+            return result;
+        }
+    }
+
+    @Test
+    void componentThatOneReleaseSkipsIsStillADifference() throws IOException {
+        try (RaftHost host = start("n1", ports.next("n1"))) {
+            host.open("stock", new OldStock()).typed(CODECS).propose(new Add("apple")).join();
+        }
+        var brief = JsonCodecs.of(Add.class, String.class, Brief.Receipt.class);
+        var full = JsonCodecs.of(Add.class, String.class, Full.Receipt.class);
+        try (var old =
+                        data("n1")
+                                .open(
+                                        () -> new Receipts<>(brief, new Brief.Receipt("apple")),
+                                        brief);
+                var next =
+                        data("n1")
+                                .open(
+                                        () ->
+                                                new Receipts<>(
+                                                        full, new Full.Receipt("apple", "ripe")),
+                                        full)) {
+            assertThat(old.firstDifference(next).orElseThrow().description()).contains("ripe");
+        }
+    }
+
     private Replay.Builder data(String node) {
         return Replay.of(root.resolve(node), "stock");
     }

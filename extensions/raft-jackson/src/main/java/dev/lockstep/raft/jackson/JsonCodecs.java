@@ -19,9 +19,10 @@ import java.util.List;
  *
  * <p>Decoding calls each record's canonical constructor, also when the log is replayed, so it must
  * accept forever what it once accepted. Validate commands in {@link
- * JsonStateMachine#validateProposed} instead. An unknown type, component or constant is an error.
- * The codecs are thread-safe, and report failures as {@link IllegalArgumentException}. Parse a
- * caller's input with {@link #decodeUntrusted}.
+ * JsonStateMachine#validateProposed} instead. An unknown type, component or constant is an error,
+ * except that results and {@linkplain #ofEvents events} skip unknown components. The codecs are
+ * thread-safe, and report failures as {@link IllegalArgumentException}. Parse a caller's input with
+ * {@link #decodeUntrusted}.
  */
 public final class JsonCodecs {
     private JsonCodecs() {}
@@ -53,8 +54,8 @@ public final class JsonCodecs {
     }
 
     /**
-     * Creates a codec for one type, such as rows or events. As in commands, null is allowed only in
-     * components annotated {@code Nullable}.
+     * Creates a codec for one type, such as rows. It refuses unknown components. As in commands,
+     * null is allowed only in components annotated {@code Nullable}.
      *
      * @throws IllegalArgumentException if the type cannot be stored, or two stored names collide
      */
@@ -72,12 +73,24 @@ public final class JsonCodecs {
     }
 
     /**
+     * Creates a codec for events. It writes the same bytes as {@link #of(Class)}, but allows null
+     * and skips unknown components, so a subscriber still reads an event that has gained one. Do
+     * not use it for commands or rows, where skipping would lose data.
+     *
+     * @throws IllegalArgumentException if the type cannot be stored, or two stored names collide
+     * @since 0.10
+     */
+    public static <T> Codec<T> ofEvents(Class<T> type, ValueType<?>... valueTypes) {
+        return new JsonFormat<>(type, Purpose.RESULT, List.of(valueTypes));
+    }
+
+    /**
      * Decodes a caller's input within the limits that a host applies to requests. {@link
      * Codec#decode} cannot apply them in an application, because it must read all stored data. The
      * limits do not cover the text of a {@link ValueType}; check that in its parser.
      *
-     * @param codec a codec of this class other than one for results, or a wrapper that calls it on
-     *     the same thread
+     * @param codec a codec of this class other than one for results or events, or a wrapper that
+     *     calls it on the same thread
      * @throws IllegalArgumentException if the input is malformed, nests more than 100 levels deep,
      *     or has a number with more than 1,000 digits or a scale beyond ±1,000
      */

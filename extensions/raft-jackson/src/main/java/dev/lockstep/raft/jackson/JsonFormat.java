@@ -36,6 +36,9 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
 
     static final int MAX_REQUEST_DIGITS = 1000;
 
+    /** Marks a parser whose records skip unknown components. Jackson itself ignores it for JSON. */
+    static final JsonParser.Feature SKIP_UNKNOWN = JsonParser.Feature.IGNORE_UNDEFINED;
+
     private static final JsonFactory REQUESTS =
             factory(
                     MAX_REQUEST_DEPTH,
@@ -71,7 +74,9 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
         if (known == null) {
             known =
                     new JsonCommandSchema(
-                            shape, purpose == Purpose.REQUEST ? REQUESTS : OTHERS, this::decode);
+                            shape,
+                            purpose == Purpose.REQUEST ? REQUESTS : OTHERS,
+                            this::decodeStrictly);
             schema = known;
         }
         return known;
@@ -143,15 +148,25 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
         return Payload.wrap(bytes.toByteArray());
     }
 
+    /** Skips the unknown components of a result, which a leader on a later release can return. */
     @Override
-    @SuppressWarnings("unchecked") // the shape is that of T
     public T decode(Payload payload) {
+        return decode(payload, purpose == Purpose.RESULT);
+    }
+
+    /** Refuses unknown components, whatever the purpose. */
+    T decodeStrictly(Payload payload) {
+        return decode(payload, false);
+    }
+
+    @SuppressWarnings("unchecked") // the shape is that of T
+    private T decode(Payload payload, boolean skipsUnknown) {
         Object plain = purpose == Purpose.STATE ? null : PlainReader.read(shape, payload);
         if (plain != null) {
             return (T) plain;
         }
         try {
-            return read(new ByteArrayInputStream(payload.toByteArray()));
+            return read(new ByteArrayInputStream(payload.toByteArray()), skipsUnknown, null);
         } catch (IOException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
@@ -169,15 +184,17 @@ final class JsonFormat<T> implements Codec<T>, DescribedFormat {
     }
 
     T read(InputStream source) throws IOException {
-        return read(source, null);
+        return read(source, false, null);
     }
 
     /** Reads a value, and records what a state leaves unused. */
     @SuppressWarnings({"unchecked", "NullAway"}) // the shape is that of T; a result may be null
-    T read(InputStream source, @Nullable UnusedComponents unused) throws IOException {
+    T read(InputStream source, boolean skipsUnknown, @Nullable UnusedComponents unused)
+            throws IOException {
         Marks marks = purpose == Purpose.STATE ? new Marks(source) : null;
         JsonFactory factory = purpose.isLimited() ? REQUESTS : OTHERS;
         try (JsonParser in = factory.createParser(marks == null ? source : marks)) {
+            in.configure(SKIP_UNKNOWN, skipsUnknown);
             try {
                 in.nextToken();
                 T value =

@@ -58,7 +58,7 @@ final class JsonState<S> implements StateHasher {
     S restore(InputStream in, boolean isFinal) throws IOException {
         CheckedInputStream checked = new CheckedInputStream(in, new CRC32C());
         UnusedComponents found = new UnusedComponents();
-        S restored = format.read(checked, isFinal ? found : null);
+        S restored = format.read(checked, false, isFinal ? found : null);
         snapshotChecksum = checked.getChecksum().getValue();
         unused = found;
         mayWarn = true;

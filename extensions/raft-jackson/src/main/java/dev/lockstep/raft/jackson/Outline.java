@@ -9,7 +9,8 @@ import java.util.TreeMap;
 
 /**
  * The types that a release stores, as a graph that {@link FormatChanges} compares with a later
- * release's. Recordings hold its JSON, so these records may only gain optional components.
+ * release's. Recordings hold its JSON, so these records may only gain optional components. The
+ * testkit's {@code ResultTypes} reads that JSON too.
  *
  * @param roots the position in {@code nodes} of each whole document, by its name
  */
@@ -45,7 +46,7 @@ record Outline(Map<String, Integer> roots, List<Node> nodes) {
     }
 
     static Outline parse(String description) {
-        return FORMAT.decode(Payload.of(description));
+        return FORMAT.decodeStrictly(Payload.of(description));
     }
 
     /** Returns the shape of what is written: an {@code Optional} adds nothing to its content. */

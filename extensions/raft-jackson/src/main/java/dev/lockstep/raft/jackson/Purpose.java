@@ -9,7 +9,10 @@ enum Purpose {
      */
     REQUEST,
 
-    /** A result. Null is allowed, because a failure to encode it would halt the replica. */
+    /**
+     * A result, or an event of {@link JsonCodecs#ofEvents}. Null is allowed, because a failure to
+     * encode it would halt the replica.
+     */
     RESULT,
 
     /** The state. Null is allowed, and collections keep their {@link Order}. */

@@ -184,6 +184,11 @@ final class RecordShape extends Shape {
                     && KeyedShape.skipEmpty(in)) {
                 continue;
             }
+            if (in.isEnabled(JsonFormat.SKIP_UNKNOWN) && positions.find(name) == null) {
+                in.nextToken();
+                in.skipChildren();
+                continue;
+            }
             int position = positions.get(name);
             Component component = declared.get(position);
             if (present[position]) {

@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.PublishedEvent;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.CommandSchema;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -112,6 +113,10 @@ public final class ReplayStep<C, R> {
 
     private Optional<Boolean> readsAsOwn(Payload foreign) {
         try {
+            CommandSchema schema = codecs.results().commandSchema();
+            if (schema != null) {
+                schema.decode(foreign); // refuses a component that the codec would skip
+            }
             return Optional.of(
                     codecs.results().encode(codecs.results().decode(foreign)).equals(result));
         } catch (RuntimeException undecodable) {
