@@ -35,6 +35,8 @@ final class Baseline {
     /** Null if results may differ. */
     private final @Nullable Codec<?> results;
 
+    private final ResultReaders readers;
+
     private final NavigableMap<Long, Applied> log = new TreeMap<>();
     private final Map<Release, Snapshot> lastChecked = new HashMap<>();
 
@@ -56,14 +58,21 @@ final class Baseline {
     /** The contents are a snapshot's bytes, or the hashes of a store whose bytes vary. */
     private record Snapshot(Release release, long index, Object contents) {}
 
-    Baseline(Release previous, Release next, List<Payload> queries, @Nullable Codec<?> results) {
+    Baseline(
+            Release previous,
+            Release next,
+            List<Payload> queries,
+            @Nullable Codec<?> results,
+            ResultReaders readers) {
         this.previous = previous;
         this.next = next;
         this.queries = queries;
         this.results = results;
+        this.readers = readers;
         this.leading = previous.newReplica();
         this.following = previous.newReplica();
         try (Replica upgraded = next.newReplica()) {
+            readers.inspect(leading.machine(), upgraded.machine());
             keepsStores = leading.isDurable() && upgraded.isDurable();
             reencodesRows = keepsStores && !queries.isEmpty() && !hashAlike(leading, upgraded);
         }
@@ -91,9 +100,7 @@ final class Baseline {
         try {
             expected = outputOf(command);
             String name = Values.command(command);
-            if (!sameResult(expected.result(), actual.result())) {
-                throw differentResult(name, release, expected.result(), actual.result());
-            }
+            requireResult(name, release, expected.result(), actual.result());
             if (!expected.events().equals(actual.events())) {
                 throw new AssertionError(
                         name
@@ -128,25 +135,37 @@ final class Baseline {
         return applied.output();
     }
 
+    private void requireResult(String call, Release release, Payload expected, Payload actual) {
+        String unreadable = release.isNext() ? readers.check(call, expected, actual) : null;
+        if (!sameResult(expected, actual)) {
+            throw differentResult(call, release, expected, actual, unreadable);
+        }
+    }
+
     private boolean sameResult(Payload expected, Payload actual) {
         try {
             return results == null
                     || expected.equals(actual)
-                    || Verification.rewrite(results, expected).equals(actual);
+                    || Verification.rewriteResult(results, expected).equals(actual);
         } catch (AssertionError undecodable) {
             return false;
         }
     }
 
     private static AssertionError differentResult(
-            String call, Release release, Payload expected, Payload actual) {
+            String call,
+            Release release,
+            Payload expected,
+            Payload actual,
+            @Nullable String unreadable) {
         return new AssertionError(
                 call
                         + " has a different result in "
                         + release
                         + difference(expected, actual)
                         + KEEP_EFFECT
-                        + " If only the result has changed, call allowResultChange().");
+                        + " If only the result has changed, call allowResultChange()."
+                        + (unreadable == null ? "" : "\n  But " + unreadable));
     }
 
     /** Checks a replica's state, and that both releases restore it without a loss. */
@@ -200,9 +219,7 @@ final class Baseline {
             if (known != null) { // otherwise the query is new
                 String name = "query " + Values.show(query);
                 Payload actual = by(failing, () -> Replica.call(name, () -> machine.query(query)));
-                if (!sameResult(known, actual)) {
-                    throw differentResult(name, release, known, actual);
-                }
+                requireResult(name, release, known, actual);
             }
         }
     }

@@ -34,6 +34,11 @@ final class Formats {
         return descriptions;
     }
 
+    /** Returns the description that covers the results, which is empty if there is none. */
+    static String ofResults(Map<String, String> descriptions) {
+        return descriptions.getOrDefault("results", descriptions.getOrDefault(MACHINE, ""));
+    }
+
     /**
      * Throws an {@link AssertionError} that lists the changes since the recorded descriptions.
      *

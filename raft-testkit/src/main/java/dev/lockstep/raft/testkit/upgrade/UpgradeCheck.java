@@ -24,6 +24,8 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Checks that a state machine still reads the commands and snapshots of earlier releases. Call
@@ -135,6 +137,10 @@ public final class UpgradeCheck<C, Q> {
      * <p>Throughout, each replica's results, events and state must equal those of the previous
      * release after the same commands, and each release must restore the other's snapshots.
      *
+     * <p>A host also decodes the results of a leader that runs the other release. The check logs a
+     * warning if a typed state machine cannot, or if a JSON result has a new constant or subtype.
+     * To fail on a result that cannot be decoded, use {@link #rollFrom(Supplier, Codecs)}.
+     *
      * @param previous returns a new instance of the previous release each time; a durable one needs
      *     its own empty store
      * @throws AssertionError if a replica halts, differs, loses a write or does not become ready,
@@ -142,6 +148,23 @@ public final class UpgradeCheck<C, Q> {
      * @throws IllegalStateException if there are no commands
      */
     public void rollFrom(Supplier<? extends StateMachine> previous) {
+        roll(previous, new ResultReaders(null, codecs.results()));
+    }
+
+    /**
+     * Tests a deploy like {@link #rollFrom(Supplier)}, and also fails if one release cannot decode
+     * the other's result for a sample. A new constant or subtype that no such result contains
+     * remains a warning, because a new command may return it.
+     *
+     * @param previousCodecs the codecs of the previous release's hosts and clients
+     * @since 0.10
+     */
+    public void rollFrom(
+            Supplier<? extends StateMachine> previous, Codecs<?, ?, ?> previousCodecs) {
+        roll(previous, new ResultReaders(previousCodecs.results(), codecs.results()));
+    }
+
+    private void roll(Supplier<? extends StateMachine> previous, ResultReaders readers) {
         Objects.requireNonNull(previous, "previous");
         if (commands.isEmpty()) {
             throw new IllegalStateException("nothing to check: add samples with commands()");
@@ -153,11 +176,13 @@ public final class UpgradeCheck<C, Q> {
             Release from = new Release(false, older);
             Release to = new Release(true, newer);
             Baseline baseline =
-                    new Baseline(from, to, queries, comparesResults ? codecs.results() : null);
+                    new Baseline(
+                            from, to, queries, comparesResults ? codecs.results() : null, readers);
             new RollingDeploy(cluster, from, to, commands, baseline).run();
         } finally {
             QuietLogging.setQuiet(wasQuiet);
         }
+        readers.warnings().forEach(UpgradeCheck::warn);
     }
 
     /**
@@ -193,6 +218,9 @@ public final class UpgradeCheck<C, Q> {
      * one new instance and restores the snapshot in another. Both must give the recorded results
      * and events, and keep the recorded values in their own snapshots.
      *
+     * <p>It logs a warning for each constant or subtype of a JSON result that no recorded release
+     * can decode.
+     *
      * @throws AssertionError if they do not, a recording is corrupt, or there is none
      * @throws UncheckedIOException if a file cannot be read
      */
@@ -205,11 +233,31 @@ public final class UpgradeCheck<C, Q> {
                                 + " has no recording, so nothing was checked. Call record() with"
                                 + " the code of the last release, and commit the file.");
             }
+            List<String> earlier = new ArrayList<>();
+            String current = "";
             for (Path file : files) {
-                check(file, read(file), "shows that this code cannot safely replace that release");
+                Recording recording = read(file);
+                current =
+                        check(
+                                file,
+                                recording,
+                                "shows that this code cannot safely replace that release");
+                earlier.add(Formats.ofResults(recording.formats()));
             }
+            ResultTypes.additions(earlier, current).forEach(UpgradeCheck::warn);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot read the recordings in " + directory, e);
+        }
+    }
+
+    /** Prints the warning if logging would drop it, as in a project without an SLF4J provider. */
+    @SuppressWarnings("SystemOut")
+    private static void warn(String warning) {
+        Logger log = LoggerFactory.getLogger(UpgradeCheck.class);
+        if (log.isWarnEnabled()) {
+            log.warn("{}", warning);
+        } else {
+            System.err.println("WARN UpgradeCheck: " + warning);
         }
     }
 
@@ -234,7 +282,8 @@ public final class UpgradeCheck<C, Q> {
         return calls;
     }
 
-    private void check(Path file, Recording recording, String meaning) {
+    /** Returns the description of the current results. */
+    private String check(Path file, Recording recording, String meaning) {
         boolean comparesValues = !changedFormats.contains(String.valueOf(file.getFileName()));
         if (!comparesValues && recording.queries().isEmpty()) {
             throw new AssertionError(
@@ -243,7 +292,7 @@ public final class UpgradeCheck<C, Q> {
                             + " unchecked. Record that release again with queries().");
         }
         try (OwnedMachines machines = new OwnedMachines(factory)) {
-            new Verification(
+            return new Verification(
                             recording,
                             machines,
                             codecs,

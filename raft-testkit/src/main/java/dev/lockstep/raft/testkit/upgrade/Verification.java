@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.runtime.apply.Wrappers;
+import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.ComparableState;
 import dev.lockstep.raft.testkit.diagnosis.Output;
 import dev.lockstep.raft.testkit.diagnosis.Values;
@@ -35,8 +36,12 @@ record Verification(
             "\n  Only its snapshot shows this store's state. If the bytes vary for equal"
                     + " states, add queries(), or implement stateHash or ComparableState.";
 
-    /** Throws an {@link AssertionError} at the first difference. */
-    void run() {
+    /**
+     * Throws an {@link AssertionError} at the first difference.
+     *
+     * @return the description of the current results, which is empty if there is none
+     */
+    String run() {
         Replica replayed = new Replica(machines);
         apply(replayed, recording.before(), "in a new instance");
         boolean byBytes = comparesValues && snapshotShowsState(replayed);
@@ -57,8 +62,9 @@ record Verification(
                             + " replicas would diverge"
                             + found.get());
         }
-        new Formats(replayed.machine(), codecs)
-                .requireCompatible(recording.formats(), !comparesValues);
+        Formats formats = new Formats(replayed.machine(), codecs);
+        formats.requireCompatible(recording.formats(), !comparesValues);
+        return Formats.ofResults(formats.descriptions());
     }
 
     /**
@@ -143,7 +149,7 @@ record Verification(
         Output recorded = call.output();
         if (comparesResults && !recorded.result().equals(actual.result())) {
             // A result type may have gained a field, which changes the bytes but not the meaning.
-            if (!rewrite(codecs.results(), recorded.result()).equals(actual.result())) {
+            if (!rewriteResult(codecs.results(), recorded.result()).equals(actual.result())) {
                 throw new AssertionError(
                         name
                                 + " has a different result "
@@ -172,6 +178,19 @@ record Verification(
                             + difference(recorded, actual)
                             + NEW_EFFECT);
         }
+    }
+
+    /** Rewrites a result, and fails on a component that the codec would skip and so hide. */
+    static Payload rewriteResult(Codec<?> codec, Payload result) {
+        return Replica.call(
+                "the codec of " + Values.show(result),
+                () -> {
+                    CommandSchema schema = codec.commandSchema();
+                    if (schema != null) {
+                        schema.decode(result);
+                    }
+                    return rewrite(codec, result);
+                });
     }
 
     static <T> Payload rewrite(Codec<T> codec, Payload payload) {
