@@ -38,6 +38,7 @@ public final class SafetyChecker {
     private final Consumer<AssertionError> onBreach;
     private final Consumer<String> sometimes;
     private long elections;
+    private boolean comparesResults = true;
 
     /** Creates a checker that only throws on a violation. */
     public SafetyChecker() {
@@ -61,6 +62,15 @@ public final class SafetyChecker {
     public SafetyChecker(Consumer<AssertionError> onBreach, Consumer<String> sometimes) {
         this.onBreach = onBreach;
         this.sometimes = sometimes;
+    }
+
+    /**
+     * Accepts different results for the same command from now on. Events must still be equal.
+     *
+     * @since 0.10
+     */
+    public void allowResultChange() {
+        comparesResults = false;
     }
 
     /** Returns the listener for a host's next start. Call it once per start. */
@@ -148,6 +158,10 @@ public final class SafetyChecker {
 
     GroupRecord group(GroupId group) {
         return groups.computeIfAbsent(group, g -> new GroupRecord(g, sometimes));
+    }
+
+    boolean comparesResults() {
+        return comparesResults;
     }
 
     void elected() {

@@ -38,7 +38,8 @@ class WatchedStateMachine extends TransparentMachine {
         AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
         Output output =
                 Output.of(sink -> encode(super.applyLazily(command, sink), failure), events);
-        checker.breachIfAny(record.answered(node, command.position(), output));
+        checker.breachIfAny(
+                record.answered(node, command.position(), output, checker.comparesResults()));
         return () -> {
             RuntimeException thrown = failure.get();
             if (thrown != null) {

@@ -64,6 +64,9 @@ interface Environment {
         return this::pass;
     }
 
+    /** Stops comparing the replicas' results, if this environment does so. */
+    default void allowResultChange() {}
+
     /** Waits for any future, whether or not it came from the cluster. */
     <T> T join(CompletableFuture<T> future);
 

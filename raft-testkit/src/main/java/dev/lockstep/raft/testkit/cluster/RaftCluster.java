@@ -145,6 +145,18 @@ public final class RaftCluster implements AutoCloseable {
     }
 
     /**
+     * Lets replicas return different results for the same command, as two releases may in a rolling
+     * deploy. A simulated cluster otherwise fails with a {@code SafetyBreach}; a real one never
+     * compares results. The checks of events and states remain.
+     *
+     * @since 0.10
+     */
+    public RaftCluster allowResultChange() {
+        environment.allowResultChange();
+        return this;
+    }
+
+    /**
      * Opens a group on every running node, with the cluster's initial nodes as its initial voters.
      *
      * @param machine creates a state machine in its initial state each time a replica starts. To

@@ -170,6 +170,11 @@ final class SimulatedEnvironment implements Environment {
         return network;
     }
 
+    @Override
+    public void allowResultChange() {
+        machines.values().forEach(machine -> machine.safety.allowResultChange());
+    }
+
     /** Checks these nodes apart from the rest, because they will have other histories. */
     void checkApart(List<NodeId> nodes) {
         SafetyChecker theirs = new SafetyChecker(time::fail);

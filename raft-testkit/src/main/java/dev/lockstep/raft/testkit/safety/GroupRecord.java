@@ -258,10 +258,17 @@ public final class GroupRecord {
     }
 
     public @Nullable String answered(NodeId node, LogPosition position, Output output) {
+        return answered(node, position, output, true);
+    }
+
+    /** Returns how an output differs from the first for its command, or null. */
+    public @Nullable String answered(
+            NodeId node, LogPosition position, Output output, boolean comparesResults) {
         Output first = commands.answer(position.index(), output);
         Payload known = first.result();
         Payload answer = output.result();
-        if (known.equals(answer) && !first.events().equals(output.events())) {
+        boolean accepted = !comparesResults || known.equals(answer);
+        if (accepted && !first.events().equals(output.events())) {
             return group
                     + ": replicas published different events for "
                     + Values.command(Objects.requireNonNull(commands.at(position.index())))
@@ -271,7 +278,7 @@ public final class GroupRecord {
                             "events on " + node,
                             output.shownEvents());
         }
-        return known.equals(answer)
+        return accepted
                 ? null
                 : group
                         + ": replicas returned different results for "
