@@ -36,6 +36,10 @@ final class Instance {
                 directory.resolve("application.properties"));
     }
 
+    String node() {
+        return node;
+    }
+
     void start(String release) throws IOException {
         this.release = release;
         port = "";

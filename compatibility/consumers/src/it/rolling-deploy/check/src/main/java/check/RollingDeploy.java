@@ -52,6 +52,7 @@ public final class RollingDeploy {
 
         upgrade(instances.get(0));
         expectPending(instances.get(0));
+        expectResultsAcrossReleases(instances.get(0), instances.get(2));
         upgrade(instances.get(1));
         expectPending(instances.get(1));
         upgrade(instances.get(2));
@@ -82,6 +83,37 @@ public final class RollingDeploy {
         Await.until(instance + " is ready", instance::isReady);
         System.out.println(instance + " is ready");
         balancer.add(instance);
+    }
+
+    /** Lets each release lead, and checks that the other reads its results. */
+    private void expectResultsAcrossReleases(Instance upgraded, Instance old) throws Exception {
+        makeLeader(old);
+        expectReceipt(upgraded, "Level[count=1, change=0]");
+        makeLeader(upgraded);
+        expectReceipt(upgraded, "Level[count=2, change=1]");
+        expectReceipt(old, "Level[count=3]");
+        load.awaitWrites(WRITES_PER_STEP);
+    }
+
+    private void makeLeader(Instance leader) throws Exception {
+        Await.until(
+                leader + " leads",
+                () -> {
+                    boolean agreed = true;
+                    for (Instance instance : instances) {
+                        agreed &=
+                                instance.call("POST", "/leader/" + leader.node())
+                                        .equals(leader.node());
+                    }
+                    return agreed;
+                });
+    }
+
+    private static void expectReceipt(Instance instance, String expected) throws Exception {
+        String receipt = instance.call("POST", "/stock/kiwi/receipt");
+        if (!receipt.equals(expected)) {
+            throw new AssertionError(instance + " returned " + receipt + " instead of " + expected);
+        }
     }
 
     /** Checks an upgraded instance while another still runs the first release. */

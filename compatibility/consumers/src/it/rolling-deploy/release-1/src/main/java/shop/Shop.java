@@ -1,5 +1,9 @@
 package shop;
 
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.node.TypedClient;
 import dev.lockstep.raft.spring.RaftGroups;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
@@ -14,9 +18,11 @@ import org.springframework.web.bind.annotation.RestController;
 @SpringBootApplication(proxyBeanMethods = false)
 @RestController
 final class Shop {
-    private final TypedClient<Stock.Change, Stock.Count, Long> stock;
+    private final RaftHost host;
+    private final TypedClient<Stock.Change, Stock.Count, Stock.Level> stock;
 
-    Shop(RaftGroups groups) {
+    Shop(RaftHost host, RaftGroups groups) {
+        this.host = host;
         stock = groups.get("stock").typed(Stock.CODECS);
     }
 
@@ -26,15 +32,33 @@ final class Shop {
 
     @GetMapping("/stock/{item}")
     long count(@PathVariable String item) {
-        return stock.read(new Stock.Count(item)).join();
+        return stock.read(new Stock.Count(item)).join().count();
     }
 
     @PostMapping("/stock/{item}/add")
     long add(@PathVariable String item) {
-        return proposeOnce(stock, new Stock.Add(item, 1));
+        return proposeOnce(stock, new Stock.Add(item, 1)).count();
     }
 
-    private static <C> long proposeOnce(TypedClient<C, ?, Long> group, C command) {
+    /** Adds an item, and shows the whole result as this release has decoded it. */
+    @PostMapping("/stock/{item}/receipt")
+    String receipt(@PathVariable String item) {
+        return proposeOnce(stock, new Stock.Add(item, 1)).toString();
+    }
+
+    /** Hands over the group "stock" if this host leads it, and returns the leader. */
+    @PostMapping("/leader/{node}")
+    String lead(@PathVariable String node) {
+        RaftGroup group = host.group("stock");
+        if (group.status().role() == Role.LEADER
+                && !NodeId.of(node).equals(group.status().leader())) {
+            group.transferLeadership(NodeId.of(node)).join();
+        }
+        NodeId leader = group.status().leader();
+        return leader == null ? "" : leader.value();
+    }
+
+    private static <C, R> R proposeOnce(TypedClient<C, ?, R> group, C command) {
         try (var session = group.openSession().join()) {
             return session.propose(command).join();
         }

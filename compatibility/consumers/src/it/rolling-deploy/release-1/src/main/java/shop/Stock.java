@@ -9,15 +9,17 @@ import java.util.Map;
 import org.springframework.stereotype.Component;
 
 @Component("stock")
-final class Stock extends JsonStateMachine<Stock.State, Stock.Change, Stock.Count, Long> {
-    static final Codecs<Change, Count, Long> CODECS =
-            JsonCodecs.of(Change.class, Count.class, Long.class);
+final class Stock extends JsonStateMachine<Stock.State, Stock.Change, Stock.Count, Stock.Level> {
+    static final Codecs<Change, Count, Level> CODECS =
+            JsonCodecs.of(Change.class, Count.class, Level.class);
 
     sealed interface Change {}
 
     record Add(String item, long amount) implements Change {}
 
     record Count(String item) {}
+
+    record Level(long count) {}
 
     record State(Map<String, Long> items) {}
 
@@ -26,13 +28,13 @@ final class Stock extends JsonStateMachine<Stock.State, Stock.Change, Stock.Coun
     }
 
     @Override
-    protected Long apply(Change change, Command entry, EventSink events) {
+    protected Level apply(Change change, Command entry, EventSink events) {
         Add add = (Add) change;
-        return state().items().merge(add.item(), add.amount(), Long::sum);
+        return new Level(state().items().merge(add.item(), add.amount(), Long::sum));
     }
 
     @Override
-    protected Long read(Count count) {
-        return state().items().getOrDefault(count.item(), 0L);
+    protected Level read(Count count) {
+        return new Level(state().items().getOrDefault(count.item(), 0L));
     }
 }

@@ -1,5 +1,8 @@
 package shop;
 
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.node.TypedClient;
 import dev.lockstep.raft.spring.RaftGroups;
@@ -13,14 +16,17 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** The second release, which adds the group "orders" and the command {@link Stock.Take}. */
+/**
+ * The second release, which adds the group "orders", the command {@link Stock.Take}, and a
+ * component of the result {@link Stock.Level}.
+ */
 @SpringBootApplication(proxyBeanMethods = false)
 @RestController
 final class Shop {
     private static final int VERSION = 2;
 
     private final RaftHost host;
-    private final TypedClient<Stock.Change, Stock.Count, Long> stock;
+    private final TypedClient<Stock.Change, Stock.Count, Stock.Level> stock;
     private final TypedClient<Orders.Place, Orders.Count, Long> orders;
 
     Shop(RaftHost host, RaftGroups groups) {
@@ -46,17 +52,35 @@ final class Shop {
 
     @GetMapping("/stock/{item}")
     long count(@PathVariable String item) {
-        return stock.read(new Stock.Count(item)).join();
+        return stock.read(new Stock.Count(item)).join().count();
     }
 
     @PostMapping("/stock/{item}/add")
     long add(@PathVariable String item) {
-        return proposeOnce(stock, new Stock.Add(item, 1));
+        return proposeOnce(stock, new Stock.Add(item, 1)).count();
+    }
+
+    /** Adds an item, and shows the whole result as this release has decoded it. */
+    @PostMapping("/stock/{item}/receipt")
+    String receipt(@PathVariable String item) {
+        return proposeOnce(stock, new Stock.Add(item, 1)).toString();
+    }
+
+    /** Hands over the group "stock" if this host leads it, and returns the leader. */
+    @PostMapping("/leader/{node}")
+    String lead(@PathVariable String node) {
+        RaftGroup group = host.group("stock");
+        if (group.status().role() == Role.LEADER
+                && !NodeId.of(node).equals(group.status().leader())) {
+            group.transferLeadership(NodeId.of(node)).join();
+        }
+        NodeId leader = group.status().leader();
+        return leader == null ? "" : leader.value();
     }
 
     @PostMapping("/stock/{item}/take")
     long take(@PathVariable String item) {
-        return proposeOnce(stock, new Stock.Take(item, 1));
+        return proposeOnce(stock, new Stock.Take(item, 1)).count();
     }
 
     @GetMapping("/orders/{item}")
@@ -69,7 +93,7 @@ final class Shop {
         return proposeOnce(orders, new Orders.Place(item));
     }
 
-    private static <C> long proposeOnce(TypedClient<C, ?, Long> group, C command) {
+    private static <C, R> R proposeOnce(TypedClient<C, ?, R> group, C command) {
         try (var session = group.openSession().join()) {
             return session.propose(command).join();
         }

@@ -9,9 +9,9 @@ import java.util.Map;
 import org.springframework.stereotype.Component;
 
 @Component("stock")
-final class Stock extends JsonStateMachine<Stock.State, Stock.Change, Stock.Count, Long> {
-    static final Codecs<Change, Count, Long> CODECS =
-            JsonCodecs.of(Change.class, Count.class, Long.class);
+final class Stock extends JsonStateMachine<Stock.State, Stock.Change, Stock.Count, Stock.Level> {
+    static final Codecs<Change, Count, Level> CODECS =
+            JsonCodecs.of(Change.class, Count.class, Level.class);
 
     sealed interface Change {}
 
@@ -21,6 +21,9 @@ final class Stock extends JsonStateMachine<Stock.State, Stock.Change, Stock.Coun
 
     record Count(String item) {}
 
+    /** The first release does not know {@code change}. */
+    record Level(long count, long change) {}
+
     record State(Map<String, Long> items) {}
 
     Stock() {
@@ -28,16 +31,20 @@ final class Stock extends JsonStateMachine<Stock.State, Stock.Change, Stock.Coun
     }
 
     @Override
-    protected Long apply(Change change, Command entry, EventSink events) {
+    protected Level apply(Change change, Command entry, EventSink events) {
         if (change instanceof Take take) {
-            return state().items().merge(take.item(), -take.amount(), Long::sum);
+            return change(take.item(), -take.amount());
         }
         Add add = (Add) change;
-        return state().items().merge(add.item(), add.amount(), Long::sum);
+        return change(add.item(), add.amount());
+    }
+
+    private Level change(String item, long amount) {
+        return new Level(state().items().merge(item, amount, Long::sum), amount);
     }
 
     @Override
-    protected Long read(Count count) {
-        return state().items().getOrDefault(count.item(), 0L);
+    protected Level read(Count count) {
+        return new Level(state().items().getOrDefault(count.item(), 0L), 0);
     }
 }
