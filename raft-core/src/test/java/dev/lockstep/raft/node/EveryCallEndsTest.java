@@ -239,6 +239,8 @@ class EveryCallEndsTest {
         ExecutorService executor =
                 Executors.newSingleThreadExecutor(task -> new Thread(task, "callbacks"));
         try {
+            // A refusal for lack of memory would complete its future at once.
+            cluster.options(OPTIONS.with().maxPendingBytes(100_000).build());
             RaftHost host = cluster.calledBackBy(executor).startAlone("n1");
             RaftGroup group = host.open("sum", ALONE, new SumMachine());
             RaftSession session = openSession(group);

@@ -146,8 +146,11 @@ final class BlockingContract {
     private void downgrade(int number) {
         FencedReadWriteLock lock = coordination.readWriteLock(name + number);
         lock.writeLock().lock();
-        lock.readLock().lock();
-        lock.writeLock().unlock();
+        try {
+            lock.readLock().lock();
+        } finally {
+            lock.writeLock().unlock();
+        }
         lock.readLock().unlock();
     }
 
@@ -240,8 +243,8 @@ final class BlockingContract {
     private static void runOn(ExecutorService pool, int count, IntConsumer task) throws Exception {
         try {
             // A task of the pool starts the others, so that they are in its own queue.
-            CompletableFuture.supplyAsync(() -> startAll(pool, count, task), pool)
-                    .thenCompose(all -> all)
+            CompletableFuture.completedFuture(count)
+                    .thenComposeAsync(n -> startAll(pool, n, task), pool)
                     .get(2, TimeUnit.MINUTES);
         } finally {
             pool.shutdownNow(); // has no effect on the common pool
