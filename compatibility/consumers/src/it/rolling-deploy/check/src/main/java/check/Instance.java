@@ -8,6 +8,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /** One member of the cluster: a directory, and the process of the release that runs in it. */
@@ -41,10 +42,14 @@ final class Instance {
     }
 
     void start(String release) throws IOException {
+        start(release, Map.of());
+    }
+
+    void start(String release, Map<String, String> environment) throws IOException {
         this.release = release;
         port = "";
         Files.deleteIfExists(portFile);
-        process =
+        ProcessBuilder builder =
                 new ProcessBuilder(
                                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                                 "-Xmx256m",
@@ -59,8 +64,9 @@ final class Instance {
                                 "--lockstep.peers=" + peers)
                         .directory(directory.toFile())
                         .redirectErrorStream(true)
-                        .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
-                        .start();
+                        .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+        builder.environment().putAll(environment);
+        process = builder.start();
     }
 
     boolean isReady() throws IOException, InterruptedException {
@@ -104,6 +110,10 @@ final class Instance {
         if (process != null) {
             process.destroyForcibly().onExit().join();
         }
+    }
+
+    boolean hasLogged(String text) throws IOException {
+        return Files.readString(log).contains(text);
     }
 
     void printLog() {

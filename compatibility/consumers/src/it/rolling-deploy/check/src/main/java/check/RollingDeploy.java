@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
@@ -50,6 +51,7 @@ public final class RollingDeploy {
         load.addClient("/stock/plum", "add", 1);
         load.awaitWrites(WRITES_PER_STEP);
 
+        rollBackFaultyBuild(instances.get(0));
         upgrade(instances.get(0));
         expectPending(instances.get(0));
         expectResultsAcrossReleases(instances.get(0), instances.get(2));
@@ -69,6 +71,28 @@ public final class RollingDeploy {
         for (Instance instance : instances) {
             Await.until(instance + " is still ready", instance::isReady);
         }
+    }
+
+    /** Deploys a build whose old command fills a new component, which must not become ready. */
+    private void rollBackFaultyBuild(Instance first) throws Exception {
+        for (Instance instance : instances) {
+            instance.call("POST", "/snapshot");
+            load.awaitWrites(WRITES_PER_STEP);
+        }
+        balancer.drain(first);
+        first.stop();
+        first.start("release-2", Map.of("SHOP_FAULTY", "true"));
+        Await.until(
+                first + " names the component",
+                () -> first.hasLogged("has added Delivery.atMillis"));
+        load.awaitWrites(WRITES_PER_STEP);
+        if (first.isReady()) {
+            throw new AssertionError(first + " is ready with a faulty build");
+        }
+        first.stop();
+        first.start("release-1");
+        admitWhenReady(first);
+        load.awaitWrites(WRITES_PER_STEP);
     }
 
     private void upgrade(Instance instance) throws Exception {

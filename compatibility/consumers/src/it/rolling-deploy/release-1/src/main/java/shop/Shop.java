@@ -46,6 +46,11 @@ final class Shop {
         return proposeOnce(stock, new Stock.Add(item, 1)).toString();
     }
 
+    @PostMapping("/snapshot")
+    void snapshot() {
+        host.group("stock").snapshot().join();
+    }
+
     /** Hands over the group "stock" if this host leads it, and returns the leader. */
     @PostMapping("/leader/{node}")
     String lead(@PathVariable String node) {

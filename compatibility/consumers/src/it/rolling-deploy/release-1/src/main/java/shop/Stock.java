@@ -5,6 +5,7 @@ import dev.lockstep.raft.jackson.JsonStateMachine;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
+import java.util.List;
 import java.util.Map;
 import org.springframework.stereotype.Component;
 
@@ -21,15 +22,18 @@ final class Stock extends JsonStateMachine<Stock.State, Stock.Change, Stock.Coun
 
     record Level(long count) {}
 
-    record State(Map<String, Long> items) {}
+    record Delivery(String item) {}
+
+    record State(Map<String, Long> items, List<Delivery> deliveries) {}
 
     Stock() {
-        super(CODECS, State.class, new State(Map.of()));
+        super(CODECS, State.class, new State(Map.of(), List.of()));
     }
 
     @Override
     protected Level apply(Change change, Command entry, EventSink events) {
         Add add = (Add) change;
+        state().deliveries().add(new Delivery(add.item()));
         return new Level(state().items().merge(add.item(), add.amount(), Long::sum));
     }
 

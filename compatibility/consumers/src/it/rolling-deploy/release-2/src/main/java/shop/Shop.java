@@ -17,8 +17,8 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
 
 /**
- * The second release, which adds the group "orders", the command {@link Stock.Take}, and a
- * component of the result {@link Stock.Level}.
+ * The second release, which adds the group "orders", the command {@link Stock.Take}, and components
+ * of the result {@link Stock.Level} and of the stored {@link Stock.Delivery}.
  */
 @SpringBootApplication(proxyBeanMethods = false)
 @RestController

@@ -5,6 +5,7 @@ import dev.lockstep.raft.jackson.JsonStateMachine;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
+import java.util.List;
 import java.util.Map;
 import org.springframework.stereotype.Component;
 
@@ -12,6 +13,9 @@ import org.springframework.stereotype.Component;
 final class Stock extends JsonStateMachine<Stock.State, Stock.Change, Stock.Count, Stock.Level> {
     static final Codecs<Change, Count, Level> CODECS =
             JsonCodecs.of(Change.class, Count.class, Level.class);
+
+    /** Makes this a faulty build, in which an old command fills a new component. */
+    private static final boolean DATES_DELIVERIES = System.getenv("SHOP_FAULTY") != null;
 
     sealed interface Change {}
 
@@ -24,10 +28,13 @@ final class Stock extends JsonStateMachine<Stock.State, Stock.Change, Stock.Coun
     /** The first release does not know {@code change}. */
     record Level(long count, long change) {}
 
-    record State(Map<String, Long> items) {}
+    /** The first release does not know {@code atMillis}. */
+    record Delivery(String item, long atMillis) {}
+
+    record State(Map<String, Long> items, List<Delivery> deliveries) {}
 
     Stock() {
-        super(CODECS, State.class, new State(Map.of()));
+        super(CODECS, State.class, new State(Map.of(), List.of()));
     }
 
     @Override
@@ -36,6 +43,8 @@ final class Stock extends JsonStateMachine<Stock.State, Stock.Change, Stock.Coun
             return change(take.item(), -take.amount());
         }
         Add add = (Add) change;
+        long atMillis = DATES_DELIVERIES ? entry.timestampMillis() : 0;
+        state().deliveries().add(new Delivery(add.item(), atMillis));
         return change(add.item(), add.amount());
     }
 
