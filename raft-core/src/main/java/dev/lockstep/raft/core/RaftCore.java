@@ -215,7 +215,7 @@ public final class RaftCore extends CoreStatus {
         if (roles.fault() == null) {
             roles.current().beforeDrain();
             state.commits.dispatch();
-            state.snapshotTaker.takeIfDue(state.health.differs() && state.divergence().isSplit());
+            state.snapshotTaker.takeIfDue();
             if (state.hasSnapshotFetcher()) {
                 state.snapshotFetcher().giveUpIfNotNeeded();
             }

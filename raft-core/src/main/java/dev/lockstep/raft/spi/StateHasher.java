@@ -29,6 +29,17 @@ public interface StateHasher {
     LongSupplier capture();
 
     /**
+     * Returns whether a capture can have {@link InParts#splitParts}. The replica then takes no
+     * routine snapshot while its opening comparison is pending or has failed, because a rollback
+     * could not restore it. It must be constant.
+     *
+     * @since 0.10
+     */
+    default boolean findsSplitParts() {
+        return false;
+    }
+
+    /**
      * A captured state that can also be hashed in parts, so that replicas with different schemes
      * can be compared in the parts that both have. {@link #capture} may return one.
      *

@@ -153,6 +153,11 @@ final class JsonState<S> implements StateHasher {
     }
 
     @Override
+    public boolean findsSplitParts() {
+        return true;
+    }
+
+    @Override
     public long scheme() {
         return scheme;
     }

@@ -217,9 +217,18 @@ class NewComponentDeployTest {
     @Test
     void heldReplicaTakesNoSnapshotThatWouldPreventTheRollback() {
         startWithStaggeredSnapshots();
-        cluster.options(RaftOptions.defaults().with().snapshotEntries(30).build());
+        cluster.options(RaftOptions.defaults().with().snapshotEntries(3).build());
         assertStopsAndRollsBack("n1");
         assertReadyAndEqual();
+    }
+
+    @Test
+    void acceptedReplicaTakesTheSnapshotThatHasWaited() {
+        startWithStaggeredSnapshots();
+        long before = on("n1").status().snapshot();
+        cluster.options(RaftOptions.defaults().with().snapshotEntries(3).build());
+        deploy("n1", switched());
+        assertThat(on("n1").status().snapshot()).isGreaterThan(before);
     }
 
     @Test

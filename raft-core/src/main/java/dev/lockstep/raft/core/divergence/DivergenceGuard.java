@@ -23,9 +23,6 @@ public final class DivergenceGuard {
     /** Whether this replica's hash differed from the majority's. */
     private boolean distrusted;
 
-    /** Whether the latest hash in parts had a split part. */
-    private boolean split;
-
     public DivergenceGuard(Environment env, RoleTransitions transitions) {
         this.env = env;
         this.transitions = transitions;
@@ -35,12 +32,7 @@ public final class DivergenceGuard {
         return distrusted;
     }
 
-    public boolean isSplit() {
-        return split;
-    }
-
     public void hashed(StateHash hash) {
-        split = hash.parts().isEmpty() ? split : SplitParts.hasSplit(hash);
         if (own.isEmpty()) {
             own = new ArrayList<>(); // allocated on use, to keep idle groups small
         }

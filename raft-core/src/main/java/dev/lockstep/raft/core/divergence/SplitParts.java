@@ -23,10 +23,6 @@ public final class SplitParts {
         parts.put(key ^ MARK, parentKey);
     }
 
-    static boolean hasSplit(StateHash hash) {
-        return hash.parts().keySet().stream().anyMatch(key -> hash.parts().containsKey(key ^ MARK));
-    }
-
     /** Returns whether the other replica would fill a split part from another snapshot on. */
     static boolean willDiffer(StateHash own, StateHash other) {
         Map<Long, Long> ours = own.parts();

@@ -182,11 +182,8 @@ public final class SnapshotTaker {
 
     /**
      * Frees what followers no longer need, and takes a snapshot of all dispatched entries if due.
-     *
-     * @param awaitsRollback whether to take only requested snapshots, because the earlier release
-     *     of the application could not restore them
      */
-    public void takeIfDue(boolean awaitsRollback) {
+    public void takeIfDue() {
         if (retention.update() && retaining && !dropTail) {
             compactLog(snapshots.newestIndex());
             snapshots.dropOld(retention.oldestSnapshotNeeded());
@@ -201,7 +198,7 @@ public final class SnapshotTaker {
             wantCopyTurn(withState && snapshots.copyingIndex() == 0);
             withState = false;
         }
-        boolean due = wanted || withState || (isEnough(index) && !awaitsRollback);
+        boolean due = wanted || withState || isEnough(index);
         // The term must be durable first, or a restart would find a log ahead of its hard state.
         if (!due || snapshots.isTaking() || !terms.isDurable()) {
             return;

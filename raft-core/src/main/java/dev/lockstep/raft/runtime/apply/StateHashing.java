@@ -131,6 +131,11 @@ public final class StateHashing {
         return mayHaveParts;
     }
 
+    /** Thread-safe. */
+    public boolean findsSplitParts() {
+        return hasher.findsSplitParts();
+    }
+
     /** Returns the names of the split parts in the latest hash in parts. Thread-safe. */
     public List<String> splitNames() {
         return splitNames;

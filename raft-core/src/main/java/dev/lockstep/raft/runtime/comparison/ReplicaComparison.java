@@ -138,6 +138,13 @@ public final class ReplicaComparison {
         }
     }
 
+    /** Returns whether routine snapshots wait, so that this host can still be rolled back. */
+    public boolean holdsSnapshots() {
+        Standing standing = core.ownStanding();
+        return (standing == Standing.PENDING || standing == Standing.DIFFERS)
+                && hashing(StateHashing::findsSplitParts);
+    }
+
     public void hashed(StateHash hash) {
         if (opening != null && opening.hashed(hash)) {
             // The pause has grown while no answer was possible. The poll stays as it is, because

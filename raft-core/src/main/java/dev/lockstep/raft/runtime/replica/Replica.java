@@ -417,7 +417,8 @@ public final class Replica implements GroupTurn.Owner {
 
     /** Lets the core take a snapshot that is due, once the host has a writer for it. */
     private void snapshotInTurn(long now) {
-        if (core.awaitsSnapshotTurn()) {
+        if (core.awaitsSnapshotTurn()
+                && (core.isSnapshotRequested() || !reads.comparison.holdsSnapshots())) {
             if (!snapshots.requestTurn(core.isSnapshotRequested())) {
                 return;
             }
