@@ -8,11 +8,16 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.InitializingBean;
+import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.MergedAnnotations;
@@ -22,10 +27,15 @@ import org.springframework.util.StringValueResolver;
 
 /** A {@link WithLock} method that can be guarded, with its parsed attributes. Thread-safe. */
 final class LockedMethod {
-    private static final Pattern LIFECYCLE = Pattern.compile("PostConstruct|PreDestroy");
+    private static final Pattern LIFECYCLE =
+            Pattern.compile("PostConstruct|PreDestroy|Autowired|Inject|Resource");
 
     /** Spring looks up the bean of an event listener by name, and so finds the proxy. */
     private static final Pattern CALLBACK = Pattern.compile("Scheduled|(?!.*Event).+Listener");
+
+    private static final String CALLED_DIRECTLY =
+            "Spring calls a lifecycle method without the proxy. Do the work in an"
+                    + " @EventListener, for example of ApplicationReadyEvent";
 
     private static final String FINISH_INSIDE =
             ", whose work can outlast the lock. Finish the work in the method and return a plain"
@@ -76,11 +86,27 @@ final class LockedMethod {
             throw unguardable("it is not visible in " + type.getName() + ". Make it public");
         }
         if (hasAnnotation(LIFECYCLE)
-                || (InitializingBean.class.isAssignableFrom(type)
-                        && ClassUtils.hasMethod(InitializingBean.class, method))) {
-            throw unguardable(
-                    "Spring calls a lifecycle method without the proxy. Do the work in an"
-                            + " @EventListener, for example of ApplicationReadyEvent");
+                || Stream.of(InitializingBean.class, DisposableBean.class, AutoCloseable.class)
+                        .anyMatch(
+                                each ->
+                                        each.isAssignableFrom(type)
+                                                && ClassUtils.hasMethod(each, method))) {
+            throw unguardable(CALLED_DIRECTLY);
+        }
+    }
+
+    /** Refuses the method if a bean's definition has it initialize or destroy the bean. */
+    void checkNotCalledBy(AbstractBeanDefinition definition) {
+        Set<String> names = new HashSet<>();
+        Stream.of(definition.getInitMethodNames(), definition.getDestroyMethodNames())
+                .filter(Objects::nonNull)
+                .forEach(each -> names.addAll(Arrays.asList(each)));
+        if (names.contains(AbstractBeanDefinition.INFER_METHOD)
+                && Modifier.isPublic(method.getModifiers())) {
+            names.addAll(Set.of("close", "shutdown"));
+        }
+        if (method.getParameterCount() == 0 && names.contains(method.getName())) {
+            throw unguardable(CALLED_DIRECTLY);
         }
     }
 

@@ -27,6 +27,7 @@ import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.SmartInstantiationAwareBeanPostProcessor;
+import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.util.ClassUtils;
@@ -131,6 +132,11 @@ final class WithLockPostProcessor
     }
 
     private Object guard(Object bean, String name, Map<Method, LockedMethod> methods) {
+        if (beans().containsBeanDefinition(name)
+                && beans().getMergedBeanDefinition(name)
+                        instanceof AbstractBeanDefinition definition) {
+            methods.values().forEach(method -> method.checkNotCalledBy(definition));
+        }
         for (String resource : coordinationNames(methods.values().iterator().next())) {
             beans().registerDependentBean(resource, name); // closes it after the bean's users
         }

@@ -17,12 +17,14 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.Ordered;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -65,6 +67,30 @@ class WithLockStartupTest {
         @PostConstruct
         @WithLock(key = "'a'")
         void run() {}
+    }
+
+    static class Disposable implements DisposableBean {
+        @Override
+        @WithLock(key = "'a'")
+        public void destroy() {}
+    }
+
+    static class Injected {
+        @Autowired
+        @WithLock(key = "'a'")
+        void run(Valid other) {}
+    }
+
+    static class Migration {
+        @WithLock(key = "'a'")
+        void migrate() {}
+    }
+
+    static class InitMethod {
+        @Bean(initMethod = "migrate")
+        Migration migration() {
+            return new Migration();
+        }
     }
 
     static class Returns<T> {
@@ -148,6 +174,9 @@ class WithLockStartupTest {
                 arguments(StaticMethod.class, "Remove that modifier"),
                 arguments(FinalClass.class, "final or sealed class"),
                 arguments(Lifecycle.class, "lifecycle method"),
+                arguments(Disposable.class, "lifecycle method"),
+                arguments(Injected.class, "lifecycle method"),
+                arguments(InitMethod.class, "lifecycle method"),
                 arguments(ReturnsFuture.class, "outlast the lock"),
                 arguments(ReturnsStages.class, "outlast the lock"),
                 arguments(ReturnsPublisher.class, "outlast the lock"),
