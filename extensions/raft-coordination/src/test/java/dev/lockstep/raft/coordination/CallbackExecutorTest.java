@@ -135,7 +135,8 @@ class CallbackExecutorTest {
         arguments.put(Consumer.class, (Consumer<Object>) ignored -> {});
         arguments.put(ReadLevel.class, ReadLevel.LOCAL);
         arguments.put(
-                Function.class, (Function<Object, Object>) CompletableFuture::completedFuture);
+                Function.class,
+                (Function<Object, CompletableFuture<?>>) CompletableFuture::completedFuture);
         Stream.of(lease).forEach(each -> arguments.put(Lease.class, each));
         List<Method> methods =
                 Stream.of(type.getMethods())

@@ -5,6 +5,7 @@ import dev.lockstep.raft.coordination.client.callback.CallbackFuture;
 import dev.lockstep.raft.coordination.client.callback.CallbackThread;
 import dev.lockstep.raft.coordination.client.callback.Callbacks;
 import dev.lockstep.raft.coordination.client.callback.OverlapPolicy;
+import dev.lockstep.raft.coordination.state.lease.PermitTable;
 import dev.lockstep.raft.coordination.state.structure.Wire;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
@@ -112,7 +113,7 @@ public final class Connection {
         losses = Callbacks.create("coordination-losses", workers, overlap.forLosses());
         leaseLoop = loops.loop("coordination-leases");
         session = new SessionChannel(this);
-        seen = new SeenRevision(this.group);
+        seen = new SeenRevision(this.group, () -> read(PermitTable.grants(0)));
     }
 
     public GroupClient group() {

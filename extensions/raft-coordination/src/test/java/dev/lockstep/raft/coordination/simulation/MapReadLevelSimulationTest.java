@@ -58,6 +58,25 @@ class MapReadLevelSimulationTest {
     }
 
     @Test
+    void ownWritesCoversTheEndOfARegistration() {
+        client.link.node = others.get(0);
+        var registration = client.call(() -> map.register("k", "v", Duration.ofHours(1)));
+        isolateFollower();
+        simulation.await("the close", client.spawn(registration::close)::isDone);
+        assertThat(map.ownWrites()).isEqualTo(ReadLevel.LINEARIZABLE);
+        simulation.pass(Duration.ofMillis(100));
+        ReadLevel learned = map.ownWrites();
+        assertThat(learned).isNotEqualTo(ReadLevel.LINEARIZABLE);
+
+        client.link.node = lagging;
+        var value = map.getAsync("k", learned);
+        simulation.pass(Duration.ofMillis(500));
+        simulation.heal();
+        simulation.await("the read", value::isDone);
+        assertThat(value.join()).isEmpty();
+    }
+
+    @Test
     void ownWritesNeedsNoQuorumOnceTheClientHasRead() {
         assertThat(map.ownWrites()).isEqualTo(ReadLevel.LINEARIZABLE);
         DistributedMap writer = simulation.client().coordination().map("m");

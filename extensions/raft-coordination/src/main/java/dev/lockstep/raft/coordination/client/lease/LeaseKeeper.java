@@ -140,6 +140,7 @@ public final class LeaseKeeper {
                 .thenApply(
                         response -> {
                             connection.origins().forget(lease.id());
+                            connection.seen().recordUnknown(); // its keys are deleted
                             return response;
                         })
                 .exceptionallyCompose(
