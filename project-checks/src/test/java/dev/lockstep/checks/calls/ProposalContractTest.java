@@ -143,7 +143,7 @@ class ProposalContractTest {
                 (caller, own) -> {
                     own.get(9).join();
                     while (reason(caller.propose(0)) == NotDone.Reason.SESSION_FULL) {
-                        Thread.yield(); // until the cancelled commands have left the window
+                        Thread.onSpinWait(); // until the cancelled commands have left the window
                     }
                     assertThat(caller.applied()).as("%s", caller.way()).isEqualTo(upTo(10));
                 });
