@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
+import com.fasterxml.jackson.annotation.JsonAlias;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
@@ -63,7 +64,19 @@ class ResultChangesTest {
     }
 
     interface Required {
-        record Sold(List<First.Seat> seats, String note) {}
+        record Sold(
+                List<First.Seat> seats,
+                Map<String, First.Seat> byName,
+                Set<First.Seat> free,
+                String note) {}
+    }
+
+    interface Cents {
+        record Balance(long cents) {}
+    }
+
+    interface Amount {
+        record Balance(@JsonAlias("cents") long amount) {}
     }
 
     record State(long calls) {}
@@ -132,6 +145,16 @@ class ResultChangesTest {
             check.run();
             return lines.messages();
         }
+    }
+
+    @Test
+    void renamedComponentIsReportedBecauseTheOldReleaseReadsZero() {
+        var previous = new Release<>(Cents.Balance.class, new Cents.Balance(500));
+        var next = new Release<>(Amount.Balance.class, new Amount.Balance(500));
+        assertThat(warnings(() -> next.check().rollFrom(previous)))
+                .singleElement()
+                .asString()
+                .contains("no longer has the component /Balance/cents", "@JsonProperty");
     }
 
     @Test
@@ -232,7 +255,10 @@ class ResultChangesTest {
 
     @Test
     void requiredComponentIsReportedForTheNextRelease() {
-        var next = new Release<>(Required.Sold.class, new Required.Sold(List.of(), "hello"));
+        var next =
+                new Release<>(
+                        Required.Sold.class,
+                        new Required.Sold(List.of(), Map.of(), Set.of(), "hello"));
         assertThat(warnings(() -> next.check().allowResultChange().rollFrom(FIRST)))
                 .singleElement()
                 .asString()

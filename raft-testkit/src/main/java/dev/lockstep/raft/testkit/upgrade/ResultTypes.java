@@ -1,8 +1,10 @@
 package dev.lockstep.raft.testkit.upgrade;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -59,6 +61,9 @@ final class ResultTypes {
     /** The members that some earlier release has. */
     private final Set<List<Integer>> known = new HashSet<>();
 
+    /** The paths of the components that only an earlier release has, once for each that has it. */
+    private final List<String> dropped = new ArrayList<>();
+
     private ResultTypes(String description, int root) {
         this.root = root;
         for (MatchResult part : PART.matcher(description).results().toList()) {
@@ -80,17 +85,19 @@ final class ResultTypes {
     }
 
     /**
-     * Returns a warning for each constant and subtype that all earlier releases lack. Descriptions
-     * in another format are ignored.
+     * Returns a warning for each constant and subtype that all earlier releases lack, and for each
+     * component that only they all have. Descriptions in another format are ignored.
      */
     static List<String> additions(List<String> earlier, String current) {
         ResultTypes now = parse(current);
         if (now == null) {
             return List.of();
         }
+        int releases = 0;
         for (String description : earlier) {
             ResultTypes before = parse(description);
             if (before != null) {
+                releases++;
                 now.compare(now.root, before, before.root, "", new HashSet<>());
             }
         }
@@ -101,6 +108,16 @@ final class ResultTypes {
                         warnings.add("an earlier release cannot decode " + name + ". " + REMEDY);
                     }
                 });
+        for (String path : new LinkedHashSet<>(now.dropped)) {
+            if (Collections.frequency(now.dropped, path) == releases) {
+                warnings.add(
+                        "a result no longer has the component "
+                                + path
+                                + ", so an old host or client can read it as zero or empty without an"
+                                + " error. Keep returning it under its stored name, with @JsonProperty"
+                                + " if you rename it.");
+            }
+        }
         return warnings;
     }
 
@@ -114,6 +131,11 @@ final class ResultTypes {
         Node old = earlier.nodes.get(theirs);
         if (!node.kind().equals(old.kind()) || !visited.add(List.of(position, theirs))) {
             return;
+        }
+        for (Member member : old.members()) {
+            if (node.kind().equals("record") && node.counterpart(member, 0) == null) {
+                dropped.add(path + "/" + member.name());
+            }
         }
         for (int i = 0; i < node.members().size(); i++) {
             Member member = node.members().get(i);
