@@ -69,9 +69,9 @@ public interface StateHasher {
 
         /**
          * Returns the parts that the restored snapshot lacked, and that later commands have filled
-         * for some values only. A voter that opens with such a part counts as differing while
-         * another voter lacks the part and has another {@link #snapshotId}. It is called after
-         * {@link #parts}.
+         * only in the values that they have added. A voter that opens with such a part counts as
+         * differing while another voter lacks the part and has another {@link #snapshotId}. It is
+         * called after {@link #parts}.
          *
          * @since 0.10
          */

@@ -9,7 +9,6 @@ import dev.lockstep.raft.jackson.TermCache.Terms;
 import dev.lockstep.raft.spi.StateHasher.SplitPart;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -35,9 +34,11 @@ final class ColumnDigest {
     /** Where {@link #sum} last put each column's term. */
     private final int[] positions;
 
-    // The columns in which some record has an empty component, and a filled one.
-    private final BitSet empty = new BitSet();
-    private final BitSet filled = new BitSet();
+    /** For each column, the number of records in which its component is empty. */
+    private final long[] empty;
+
+    /** For each column, a record that has filled its component. */
+    private final @Nullable Object[] filled;
 
     private int[] columns = new int[64];
     private long[] hashes = new long[64];
@@ -46,6 +47,8 @@ final class ColumnDigest {
 
     private ColumnDigest(List<Layout> layouts, List<Column> all, Capture capture) {
         this.all = all;
+        this.filled = new Object[all.size()];
+        this.empty = new long[all.size()];
         this.capture = capture;
         this.digest = new StateDigest(layouts, capture);
         this.positions = new int[all.size()];
@@ -72,7 +75,8 @@ final class ColumnDigest {
     /**
      * Returns those of the candidates that some record has filled.
      *
-     * @param onlySplit whether they must also be empty in another record
+     * @param onlySplit whether they must be empty in just as many records as were restored.
+     *     Otherwise commands may have overwritten or derived them
      */
     List<SplitPart> filled(UnusedComponents candidates, boolean onlySplit) {
         List<SplitPart> splits = new ArrayList<>();
@@ -82,11 +86,17 @@ final class ColumnDigest {
             }
             for (Step step : parent.steps) {
                 Column column = step.target();
-                if (step.recursion() == 0
-                        && (empty.get(column.index) || !onlySplit)
-                        && filled.get(column.index)
-                        && candidates.contains(shape, step.part())) {
-                    String field = parent.layout.components[step.part()].field().getName();
+                long restored = candidates.recordsWithout(shape, step.part());
+                Object record = filled[column.index];
+                if (step.recursion() != 0 || restored == 0 || record == null) {
+                    continue;
+                }
+                RecordShape.Component component = parent.layout.components[step.part()];
+                boolean isDerived =
+                        !parent.layout.mutable
+                                && UnusedComponents.isDerived(shape, component, record);
+                if (!isDerived && (empty[column.index] == restored || !onlySplit)) {
+                    String field = component.field().getName();
                     String name = shape.type().getSimpleName() + "." + field;
                     splits.add(new SplitPart(name, column.key, parent.key));
                 }
@@ -157,7 +167,11 @@ final class ColumnDigest {
             } else {
                 value = layout.components[i].of(record);
             }
-            (isEmpty(layout, i, value, contents) ? empty : filled).set(steps[i].target().index);
+            if (isEmpty(layout, i, value, contents)) {
+                empty[steps[i].target().index]++;
+            } else {
+                filled[steps[i].target().index] = record;
+            }
             if (value != null && layout.parts[i].kind == Layout.Kind.OPTIONAL) {
                 value = ((Optional<?>) value).orElse(null);
                 contents = contents == CONSTANT ? CONSTANT : digest.contents(contents + 1);

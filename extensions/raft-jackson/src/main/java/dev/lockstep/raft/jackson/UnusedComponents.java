@@ -1,6 +1,6 @@
 package dev.lockstep.raft.jackson;
 
-import java.util.Arrays;
+import dev.lockstep.raft.spi.RejectedValueException;
 import java.util.Collection;
 import java.util.IdentityHashMap;
 import java.util.Map;
@@ -13,27 +13,45 @@ import org.jspecify.annotations.Nullable;
  * after the restore.
  */
 final class UnusedComponents {
-    private final IdentityHashMap<RecordShape, boolean[]> unused = new IdentityHashMap<>();
+    private final IdentityHashMap<RecordShape, Restored> byShape = new IdentityHashMap<>();
+
+    private static final class Restored {
+        final boolean[] used;
+        long records;
+
+        Restored(RecordShape shape) {
+            used = new boolean[shape.components().size()];
+        }
+    }
 
     void restored(RecordShape shape, Object record) {
-        boolean[] candidates = unused.get(shape);
-        if (candidates == null) {
-            candidates = new boolean[shape.components().size()];
-            Arrays.fill(candidates, true);
-            unused.put(shape, candidates);
-        }
-        for (int i = 0; i < candidates.length; i++) {
-            if (candidates[i]) {
+        Restored restored = byShape.computeIfAbsent(shape, Restored::new);
+        restored.records++;
+        for (int i = 0; i < restored.used.length; i++) {
+            if (!restored.used[i]) {
                 RecordShape.Component component = shape.components().get(i);
-                candidates[i] = isEmpty(component, component.of(record));
+                restored.used[i] = !isEmpty(component, component.of(record));
             }
         }
     }
 
-    /** Returns false if the snapshot had no record of that shape. */
-    boolean contains(RecordShape shape, int position) {
-        boolean[] candidates = unused.get(shape);
-        return candidates != null && candidates[position];
+    /** Returns the number of restored records if none of them used the component, or else 0. */
+    long recordsWithout(RecordShape shape, int position) {
+        Restored restored = byShape.get(shape);
+        return restored == null || restored.used[position] ? 0 : restored.records;
+    }
+
+    /** Returns whether a restore would fill a component of this immutable record again. */
+    static boolean isDerived(RecordShape shape, RecordShape.Component component, Object record) {
+        @Nullable Object[] values =
+                shape.components().stream().map(each -> each.of(record)).toArray();
+        values[component.position()] =
+                component.nullable() ? null : component.shape().emptyLike(null);
+        try {
+            return !isEmpty(component, component.of(shape.create(values)));
+        } catch (RejectedValueException e) {
+            return false;
+        }
     }
 
     /** Returns whether a value is what a record gets if its component is not stored. */

@@ -49,9 +49,10 @@ class NewComponentDeployTest {
 
     record Renamed(@JsonAlias("sales") List<Sale> orders, long last) {}
 
-    record Derived(long seat, boolean isEven) {
+    /** No sale in the first host's snapshot is large. */
+    record Derived(long seat, boolean isLarge) {
         Derived {
-            isEven = seat % 2 == 0;
+            isLarge = seat > 6;
         }
     }
 
@@ -274,6 +275,18 @@ class NewComponentDeployTest {
     }
 
     @Test
+    void passesIfCommandsKeepUpdatingSomeRecords() {
+        startWithStaggeredSnapshots();
+        assertPasses(
+                () ->
+                        next(
+                                (state, seat) -> {
+                                    state.sales().set(0, new Sale(1, Optional.of(seat)));
+                                    return sell(state, seat, false);
+                                }));
+    }
+
+    @Test
     void safeChangePassesSilentlyWhileAMemberIsDown() {
         startWithStaggeredSnapshots();
         cluster.stop("n3");
@@ -338,14 +351,14 @@ class NewComponentDeployTest {
                 super(
                         Next.class,
                         new Next(List.of(), 0),
-                        (state, seat) -> sell(state, seat, seat % 2 == 0));
+                        (state, seat) -> sell(state, seat, seat > 4));
             }
 
             @Override
             public void restore(DataInputStream in) throws IOException {
                 super.restore(in);
                 Next migrated = new Next(new ArrayList<>(), 0);
-                state().sales().forEach(sale -> sell(migrated, sale.seat(), sale.seat() % 2 == 0));
+                state().sales().forEach(sale -> sell(migrated, sale.seat(), sale.seat() > 4));
                 setState(migrated);
             }
         }
@@ -370,7 +383,7 @@ class NewComponentDeployTest {
 
     @Test
     void passesIfAnOldComponentWasUnusedAndItsParentIsRenamed() {
-        start(() -> next((state, seat) -> sell(state, seat, seat > 8)));
+        start(() -> next((state, seat) -> sell(state, seat, seat > 4)));
         staggerSnapshots();
         assertPasses(
                 () ->
@@ -378,7 +391,7 @@ class NewComponentDeployTest {
                                 Renamed.class,
                                 new Renamed(List.of(), 0),
                                 (state, seat) -> {
-                                    sell(new Next(state.orders(), 0), seat, seat > 8);
+                                    sell(new Next(state.orders(), 0), seat, seat > 4);
                                     return state;
                                 }));
     }
