@@ -9,14 +9,14 @@ import org.springframework.context.annotation.Role;
  * Enables {@link WithLock}. It has no condition, so that an application that uses the annotation
  * while the starter is disabled fails to start, and does not run without its locks.
  */
-@AutoConfiguration("lockstepWithLockAutoConfiguration")
+@AutoConfiguration("withLockstepLockAutoConfiguration")
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 final class WithLockAutoConfiguration {
     WithLockAutoConfiguration() {}
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static WithLockPostProcessor lockstepWithLockPostProcessor() {
+    static WithLockPostProcessor withLockstepLockPostProcessor() {
         return new WithLockPostProcessor();
     }
 }
