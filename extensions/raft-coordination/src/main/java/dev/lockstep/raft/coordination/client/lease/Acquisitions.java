@@ -95,7 +95,7 @@ public final class Acquisitions {
 
     /**
      * Makes one attempt to withdraw the waiters of a closed client that keeps its lease for now.
-     * They would otherwise be granted what nobody uses. Must be called on the loop.
+     * They would otherwise get permits that stay unused. Must be called on the loop.
      */
     public void leaveQueues() {
         for (Acquisition waiter : leftInQueues) {
