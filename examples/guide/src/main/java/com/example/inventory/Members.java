@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import java.util.stream.Stream;
 
 /** Samples of membership changes. */
 final class Members {
@@ -15,10 +16,8 @@ final class Members {
         return group;
     }
 
-    static void swap(RaftGroup group, String oldNode, String newNode) {
-        group.changeMembers(MembershipChange.builder().addVoter(newNode).build()).join();
-        group.awaitVoter(NodeId.of(newNode)).join();
-        group.changeMembers(MembershipChange.builder().remove(oldNode).build()).join();
+    static void moveTo(RaftGroup group, String... nodes) {
+        group.setVoters(Stream.of(nodes).map(NodeId::of).toList()).join();
     }
 
     static void replace(RaftGroup group, String node) {

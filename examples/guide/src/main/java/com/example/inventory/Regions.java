@@ -1,6 +1,5 @@
 package com.example.inventory;
 
-import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
@@ -25,11 +24,8 @@ final class Regions {
     }
 
     /** Call it on an old host, once the new one has opened the region. */
-    static CompletableFuture<?> move(RaftGroup region, String from, String to) {
-        MembershipChange removal = MembershipChange.builder().remove(from).build();
-        return region.changeMembers(MembershipChange.builder().addVoter(to).build())
-                .thenCompose(added -> region.awaitVoter(NodeId.of(to)))
-                .thenCompose(voting -> region.changeMembers(removal));
+    static CompletableFuture<?> move(RaftGroup region, List<NodeId> newHosts) {
+        return region.setVoters(newHosts);
     }
 
     static CompletableFuture<Long> importStock(

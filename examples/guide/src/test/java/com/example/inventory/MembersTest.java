@@ -53,7 +53,7 @@ class MembersTest {
                     assertThat(voters(on("n2"))).containsExactlyInAnyOrder("n1", "n2", "n3");
                     cluster.heal();
                 });
-        Members.swap(on("n2"), "n1", added);
+        Members.moveTo(on("n2"), "n2", "n3", added);
 
         cluster.kill("n1");
         cluster.kill("n3");
@@ -63,7 +63,8 @@ class MembersTest {
     @Test
     void moveKeepsThreeVotersWhileTheNewNodeIsCutOff() {
         String added = addEmptyReplicaThatIsCutOff();
-        var moved = Regions.move(on("n2"), "n1", added);
+        var moved =
+                Regions.move(on("n2"), List.of(NodeId.of("n2"), NodeId.of("n3"), NodeId.of(added)));
         cluster.pass(Duration.ofSeconds(3));
         assertThat(voters(on("n2"))).containsExactlyInAnyOrder("n1", "n2", "n3");
         cluster.heal();
@@ -84,7 +85,8 @@ class MembersTest {
         var slow = new HookedInventory(command -> sleeper.accept(Duration.ofSeconds(20)));
         cluster.host(added).openWithoutBootstrap("text", slow);
 
-        var moved = Regions.move(group, "n1", added);
+        var moved =
+                Regions.move(group, List.of(NodeId.of("n2"), NodeId.of("n3"), NodeId.of(added)));
         cluster.pass(Duration.ofSeconds(15));
         assertThat(voters(group)).containsExactlyInAnyOrder("n1", "n2", "n3");
         cluster.join(moved);

@@ -123,9 +123,9 @@ class RegionsTest {
                 .hasMessageEndingWith("[n9]");
 
         open("n4", "north");
-        Regions.move(hosts.get("n2").group("north"), "n1", "n4").join();
+        Regions.move(hosts.get("n2").group("north"), ids("n2", "n3", "n4")).join();
         open("n5", "north");
-        Regions.move(hosts.get("n4").group("north"), "n2", "n5").join();
+        Regions.move(hosts.get("n4").group("north"), ids("n3", "n4", "n5")).join();
         on("n5", "north").propose(new Stock.Add("tea", 1)).join();
         stopAll();
 

@@ -68,18 +68,60 @@ final class MemberChange {
                                         + GroupView.role(members, node)
                                         + "; remove it before you add it in another role");
                     }
-                    if (view.isVoter(node) && ownReport(node).filter(view::lacksData).isPresent()) {
-                        throw new CommandException(
-                                Exit.REFUSED,
-                                node
-                                        + " is a member but has lost data; run 'lockstep members replace "
-                                        + node
-                                        + "'");
-                    }
+                    requireData(node);
                     return action == Action.ADD_VOTER && !view.willVote(node)
                             ? step(action, node)
                             : List.of();
                 });
+    }
+
+    private void requireData(String node) {
+        if (view.isVoter(node) && ownReport(node).filter(view::lacksData).isPresent()) {
+            throw new CommandException(
+                    Exit.REFUSED,
+                    node
+                            + " is a member but has lost data; run 'lockstep members replace "
+                            + node
+                            + "'");
+        }
+    }
+
+    /** Follows the rules of {@code RaftGroup.setVoters}, with routes that every release has. */
+    void set(List<String> wanted) {
+        apply(
+                () -> {
+                    wanted.forEach(this::requireData);
+                    return steps(
+                            Action.ADD_VOTER, wanted.stream().filter(node -> !view.willVote(node)));
+                });
+        wanted.stream().filter(members.joining()::contains).toList().forEach(this::awaitCatchUp);
+        apply(() -> removalOfOthers(wanted));
+    }
+
+    private List<MemberStep> removalOfOthers(List<String> wanted) {
+        for (String node : wanted) {
+            if (!view.isVoter(node)) {
+                throw new CommandException(
+                        Exit.REFUSED,
+                        "no voter was removed, because another change has taken the vote of "
+                                + node
+                                + "; see 'lockstep members list'");
+            }
+        }
+        List<String> others =
+                Stream.concat(members.voters().stream(), members.joining().stream())
+                        .filter(node -> !wanted.contains(node) && !view.isWitness(node))
+                        .toList();
+        List<String> down = wanted.stream().filter(view::isDown).toList();
+        if (!down.isEmpty() && others.stream().anyMatch(view::isUp)) {
+            throw new CommandException(
+                    Exit.REFUSED,
+                    "no voter was removed, because the leader cannot reach "
+                            + String.join(", ", down)
+                            + "; start each listed node, or leave it out of the list",
+                    true);
+        }
+        return steps(Action.REMOVE, others.stream());
     }
 
     void promote(String node) {
@@ -217,15 +259,16 @@ final class MemberChange {
      */
     Result report(String node) {
         String role = isMember(node) ? "a " + GroupView.role(members, node) : "not a member";
-        output.text(
-                group
-                        + ": "
-                        + node
-                        + " is "
-                        + role
-                        + (changed ? " now" : "; nothing changed")
-                        + ". Voters: "
-                        + String.join(", ", members.voters()));
+        return summary(node + " is " + role + (changed ? " now" : "; nothing changed"));
+    }
+
+    /** Does the same for a whole list of voters. */
+    Result report() {
+        return summary(changed ? "the voters have changed" : "nothing changed");
+    }
+
+    private Result summary(String outcome) {
+        output.text(group + ": " + outcome + ". Voters: " + String.join(", ", members.voters()));
         if (changed) {
             Redundancy.of(members)
                     .lossSince(before, group, successorWasMember)
@@ -328,6 +371,10 @@ final class MemberChange {
     private static CommandException concurrentChange() {
         return new CommandException(
                 Exit.REFUSED, "another membership change is under way; try again later", true);
+    }
+
+    private static List<MemberStep> steps(Action action, Stream<String> nodes) {
+        return nodes.map(node -> new MemberStep(action.name(), node)).toList();
     }
 
     private static List<MemberStep> step(Action action, String node) {

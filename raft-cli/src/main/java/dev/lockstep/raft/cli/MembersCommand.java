@@ -98,6 +98,34 @@ final class MembersCommand {
         }
     }
 
+    @Command(
+            description = "Adds the missing voters, waits for their votes, and removes the others.")
+    void set(
+            @Parameters(
+                            paramLabel = "NODE",
+                            arity = "1..*",
+                            split = ",",
+                            description =
+                                    "All wanted voters. Witnesses and learners stay if omitted.")
+                    List<NodeId> nodes,
+            @Mixin GroupSelection groups) {
+        List<String> wanted = nodes.stream().map(NodeId::value).toList();
+        if (wanted.isEmpty() || Set.copyOf(wanted).size() < wanted.size()) {
+            throw new CommandException(
+                    Exit.USAGE, "name at least one voter, and each once: " + wanted);
+        }
+        Cluster cluster = connection.open();
+        groups.change(
+                cluster,
+                ShardGroups.MEMBERS,
+                output,
+                (group, own) -> {
+                    MemberChange change = new MemberChange(cluster, own, group);
+                    change.set(wanted);
+                    return change.report();
+                });
+    }
+
     @Command(description = "Adds a running node as a voter, and waits for it to catch up.")
     void add(
             @Parameters(paramLabel = "NODE", description = "The node to add.") NodeId node,

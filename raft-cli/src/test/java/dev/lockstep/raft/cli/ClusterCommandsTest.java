@@ -135,6 +135,26 @@ class ClusterCommandsTest {
                 .contains("warning: group g went from 3 to 2 voters", "already a member");
     }
 
+    @Test
+    void setReplacesAllVotersAndKeepsThemWhileAListedNodeIsMissing() throws IOException {
+        startThree("g");
+        run("status --wait").prints("healthy");
+        for (String node : List.of("n4", "n5", "n6", "n7")) {
+            start(node, "g");
+        }
+        run("members set n4,n4").fails(2, "each once");
+        run("members add n7 --learner").prints("n7 is a learner");
+        changesOnce("members set n1,n2,n3,n4,n5", "Voters: n1, n2, n3, n4, n5");
+
+        stop("n3");
+        SOON.until(() -> run("members list").out().contains("unreachable"));
+        Run.of(environment, "members set n1 n2 n3 --timeout 2s").fails(3, "cannot reach n3");
+
+        run("members set n4,n5,n6").prints("Voters: n4, n5, n6");
+        run("members set n4,n5,n6").prints("nothing changed");
+        assertThat(hosts.get("n4").group("g").members().membership().learners()).hasSize(1);
+    }
+
     /** Runs the procedure in docs/guides/replay.md. A node that was down has not halted. */
     @ParameterizedTest
     @ValueSource(ints = {3, 2})

@@ -28,6 +28,8 @@ import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.spi.StateMachine;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -280,6 +282,15 @@ final class OpenGroup implements RaftGroup, CallResources {
     @Override
     public CompletableFuture<NodeId> awaitLeader() {
         return failStop.call(() -> handle.operator().awaitLeader());
+    }
+
+    @Override
+    public CompletableFuture<Configuration> setVoters(Collection<NodeId> voters) {
+        List<NodeId> nodes = List.copyOf(voters);
+        if (nodes.isEmpty() || Set.copyOf(nodes).size() < nodes.size()) {
+            throw new IllegalArgumentException("name at least one voter, and each once: " + nodes);
+        }
+        return failStop.call(() -> handle.operator().setVoters(nodes));
     }
 
     @Override

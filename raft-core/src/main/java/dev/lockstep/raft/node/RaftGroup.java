@@ -15,6 +15,7 @@ import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.spi.StateMachine;
+import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -37,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * #awaitLeader}, {@link #awaitReady}, {@link #awaitVoter} and {@link #snapshot} have no timeout,
  * but fail when the replica closes or halts. {@link #stopped} waits until the replica has closed.
  * {@link #transferLeadership} takes up to two election timeouts. {@link #backup} has no timeout
- * once it is writing its snapshot.
+ * once it is writing its snapshot, and {@link #setVoters} none while new voters catch up.
  *
  * <h2>Callbacks</h2>
  *
@@ -327,6 +328,27 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      */
     default Class<? extends StateMachine> stateMachineType() {
         return StateMachine.class;
+    }
+
+    /**
+     * Makes exactly these nodes the voters: adds the missing ones, waits for their votes, and only
+     * then removes the other voters. Witnesses and learners that are not listed stay, except
+     * learners that are about to vote. The call works on any replica, and succeeds if nothing is
+     * left to do. After a failure or cancellation the added nodes stay, and the same call finishes
+     * the change. New nodes must run as {@link #changeMembers} describes.
+     *
+     * @return a future that completes with the committed configuration. It has no timeout while a
+     *     node catches up. It fails with {@link NotDone} if it has removed no voter: when a change
+     *     is refused, a listed voter is down or has lost its directory, or another caller has
+     *     removed a listed node. It fails with {@link OutcomeUnknown} if the removal was started
+     * @throws IllegalArgumentException if the list is empty or names a node twice
+     * @since 0.10
+     */
+    default CompletableFuture<Configuration> setVoters(Collection<NodeId> voters) {
+        return ManagedFuture.failed(
+                new NotDone(
+                        NotDone.Reason.REFUSED,
+                        getClass().getName() + " does not support setVoters"));
     }
 
     /**

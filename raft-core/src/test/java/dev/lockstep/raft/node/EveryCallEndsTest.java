@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -99,6 +100,9 @@ class EveryCallEndsTest {
         }
         if (type == long.class) {
             return 1L;
+        }
+        if (type == Collection.class) {
+            return ALONE;
         }
         if (type == NodeId.class) {
             return NodeId.of("n2");

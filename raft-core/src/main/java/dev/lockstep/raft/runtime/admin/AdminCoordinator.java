@@ -79,6 +79,7 @@ public final class AdminCoordinator {
         final PendingChanges changes = new PendingChanges(replica.group());
         final ForwardedChanges requested = new ForwardedChanges();
         final VoterWaiters awaitingVoter = new VoterWaiters();
+        final List<SetVotersCall> settingVoters = new ArrayList<>();
     }
 
     private Requests requests() {
@@ -113,6 +114,15 @@ public final class AdminCoordinator {
         VoterCheck check =
                 new VoterCheck(loop, replica, view, removal.status, hasLostLeader, recheck);
         waiters.add(node, changes().completedIndex(), check, view.configuration(), waiter);
+    }
+
+    /** Makes the nodes the full voters, in as many changes as that takes. */
+    public void setVoters(List<NodeId> nodes, Waiter<Configuration> waiter) {
+        List<SetVotersCall> calls = requests().settingVoters;
+        Waiter.sweep(calls, SetVotersCall::waiter);
+        SetVotersCall call = new SetVotersCall(this, loop, replica, view, nodes, waiter);
+        calls.add(call);
+        call.poll();
     }
 
     /** Starts a leadership transfer, and completes the waiter by {@code untilNanos}. */
@@ -193,6 +203,10 @@ public final class AdminCoordinator {
         long replyNanos = replica.options().proposalTimeout().toNanos() / REPLY_MARGIN_DIVISOR;
         long marginNanos = Math.min(replica.options().electionTimeout().toNanos(), replyNanos);
         Pending added = changes().add(id, change, waiter, untilNanos - marginNanos);
+        Configuration known = view.configuration();
+        if (known != null && known.membership().contains(self)) {
+            added.votersBefore = PendingChanges.countVoters(known.membership());
+        }
         if (promotesAtDeadline || added.mayAwaitJoiners()) {
             // Attempts are a heartbeat apart, and another margin is left for repeating the last.
             long pauseNanos = replica.options().heartbeatInterval().toNanos();
@@ -536,5 +550,6 @@ public final class AdminCoordinator {
         changes().abandonAll(self + " stopped");
         takeAwaitingLeader().forEach(waiter -> waiter.fail(why));
         requests().awaitingVoter.failAll(why);
+        requests().settingVoters.forEach(call -> call.fail(why));
     }
 }

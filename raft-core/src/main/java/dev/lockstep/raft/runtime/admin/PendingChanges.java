@@ -73,6 +73,9 @@ final class PendingChanges {
         /** The number of the latest attempt, which supersedes the earlier ones. */
         int attempts;
 
+        /** The present and future voters that the requester knew at the start, or 0. */
+        int votersBefore;
+
         Pending(
                 long id,
                 MembershipChange change,
@@ -221,7 +224,22 @@ final class PendingChanges {
                     pending.change.steps(),
                     joining);
         }
+        int voters = countVoters(configuration.membership());
+        if (voters < pending.votersBefore && !VoterSwap.newNodes(pending.change).isEmpty()) {
+            LOG.warn(
+                    "{}: the swap {} found {} voters, and has left {}. That is right if it shrinks"
+                            + " the group or repeats an unfinished swap. Otherwise it named a"
+                            + " present voter as its newcomer, so add another voter",
+                    group,
+                    pending.change.steps(),
+                    pending.votersBefore,
+                    voters);
+        }
         pending.waiter.succeed(configuration);
+    }
+
+    static int countVoters(Membership members) {
+        return members.voters().size() + members.joining().size();
     }
 
     /** Fails a change that was refused permanently. */

@@ -19,6 +19,7 @@ import dev.lockstep.raft.spi.EventLoop;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -129,7 +130,7 @@ public final class RemovalCheck {
         Runnable task =
                 () -> {
                     if (asked == round) { // an expired timer cannot be cancelled
-                        ask(asked);
+                        ask(notice -> onNotice(asked, notice));
                         askAfter(Math.min(2 * timeouts, LONGEST_WAIT));
                     }
                 };
@@ -137,7 +138,7 @@ public final class RemovalCheck {
     }
 
     /** Asks every host, because the group may have left all the members that this replica knows. */
-    private void ask(int asked) {
+    void ask(Consumer<RemovalNotice> onNotice) {
         Set<NodeId> nodes = new TreeSet<>(replica.connections().keySet());
         if (own != null) {
             own.membership().replicas().forEach(member -> nodes.add(member.node()));
@@ -145,14 +146,21 @@ public final class RemovalCheck {
         nodes.remove(replica.core().self().node());
         PeerRequest.Removal request = PeerRequestFormat.removal(replica.nextId());
         PendingRequests pending = replica.pending();
-        pending.expect(request, (from, notice) -> onNotice(asked, notice));
+        pending.expect(
+                request,
+                (from, notice) -> {
+                    if (notice != null
+                            && notice.supersedes(view.history(), replica.core().last())) {
+                        onNotice.accept(notice);
+                    }
+                });
         long limitNanos = replica.options().proposalTimeout().toNanos();
         loop.after(limitNanos, () -> pending.forget(request.id()));
         nodes.forEach(node -> replica.sendSoon(Outbox.anyOn(node), request.toMessage()));
     }
 
-    private void onNotice(int asked, @Nullable RemovalNotice notice) {
-        if (asked == round && notice != null && provesRemoval(notice)) {
+    private void onNotice(int asked, RemovalNotice notice) {
+        if (asked == round && provesRemoval(notice)) {
             noticed = notice.configuration();
             report(notice.configuration());
             status.setConfirmed(true);
@@ -164,9 +172,7 @@ public final class RemovalCheck {
         Membership members = notice.configuration().membership();
         ReplicaId self = replica.core().self();
         // A replica that was never seen as a member may be waiting to replace the one on its node.
-        boolean excluded =
-                status.wasMember() ? !members.contains(self) : members.on(self.node()) == null;
-        return excluded && notice.supersedes(view.history(), replica.core().last());
+        return status.wasMember() ? !members.contains(self) : members.on(self.node()) == null;
     }
 
     /** Responds with a notice if the sender is not a member, and otherwise not at all. */

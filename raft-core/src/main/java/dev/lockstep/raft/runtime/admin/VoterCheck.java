@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class VoterCheck implements Predicate<ReplicaId> {
     /** The election timeouts after which a missing connection or leader is not waited for. */
-    private static final int GRACE_TIMEOUTS = 2;
+    static final int GRACE_TIMEOUTS = 2;
 
     private static final long UNKNOWN = Long.MAX_VALUE;
 

@@ -214,6 +214,10 @@ public final class OperatorHandle {
                         open.admin().change(change, untilNanos, promotesAtDeadline, waiter));
     }
 
+    public CompletableFuture<Configuration> setVoters(List<NodeId> nodes) {
+        return submit(quorumCall(), true, (open, waiter) -> open.admin().setVoters(nodes, waiter));
+    }
+
     private <T> PendingCall<T> newCall() {
         return new PendingCall<>(group, PendingCall.Route.CORE_COMPLETION);
     }

@@ -75,7 +75,7 @@ final class SimulatedCalls implements InvocationHandler {
             Object answer = method.invoke(target, args);
             if (answer instanceof CompletableFuture<?> page
                     && method.getName().equals("nextEvents")) {
-                return cancellable(page);
+                return cancellable(page, thread.waitable(node, false, page, value -> value));
             }
             if (!(answer instanceof CompletableFuture<?> future)) {
                 return answer;
@@ -95,7 +95,7 @@ final class SimulatedCalls implements InvocationHandler {
             if (method.getName().startsWith("propose")) {
                 Abandonable.link(future, result);
             }
-            return result;
+            return method.getName().equals("setVoters") ? cancellable(future, result) : result;
         } catch (InvocationTargetException e) {
             throw e.getCause() == null ? e : e.getCause();
         } finally {
@@ -103,7 +103,6 @@ final class SimulatedCalls implements InvocationHandler {
         }
     }
 
-    /** Returns whether the other handle is of the same replica, and so equal as on a real host. */
     /** The loops of a simulated node drop their tasks once it has stopped. */
     private boolean hasStopped() {
         return thread.stopsOf(node) != stops;
@@ -119,6 +118,7 @@ final class SimulatedCalls implements InvocationHandler {
         callbacks.execute(() -> turn.complete(true));
     }
 
+    /** Returns whether the other handle is of the same replica, and so equal as on a real host. */
     private boolean hasTarget(@Nullable Object other) {
         return other != null
                 && Proxy.isProxyClass(other.getClass())
@@ -138,15 +138,15 @@ final class SimulatedCalls implements InvocationHandler {
                         proxy, withExecutor, args[0], args[1], executor, args[args.length - 1]));
     }
 
-    private CompletableFuture<?> cancellable(CompletableFuture<?> page) {
-        CompletableFuture<?> result = thread.waitable(node, false, page, value -> value);
+    private CompletableFuture<?> cancellable(
+            CompletableFuture<?> call, CompletableFuture<?> result) {
         CompletableFuture<?> unused =
                 result.whenComplete(
                         (value, error) -> {
                             if (result.isCancelled()) {
                                 thread.enter();
                                 try {
-                                    page.cancel(false);
+                                    call.cancel(false);
                                 } finally {
                                     thread.leave();
                                 }

@@ -13,6 +13,7 @@ import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.StateMachine;
+import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -146,6 +147,11 @@ final class TracedRaftGroup extends TracedGroup implements RaftGroup {
     @Override
     public CompletableFuture<Configuration> changeMembers(MembershipChange change) {
         return group.changeMembers(change);
+    }
+
+    @Override
+    public CompletableFuture<Configuration> setVoters(Collection<NodeId> voters) {
+        return group.setVoters(voters);
     }
 
     @Override

@@ -12,6 +12,8 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.LoggedLines;
+import dev.lockstep.raft.runtime.admin.AdminCoordinator;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.SnapshotSource;
@@ -517,6 +519,64 @@ class VoterSwapSimulationTest {
 
         assertThat(names(request("n1", change).join().membership().voters()))
                 .containsExactly("n1", "n4", "n5");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 1, n2", "3, 1, n2 n3", "4, 2, n2 n3", "5, 2, n2 n3 n4"})
+    void swapOfAnySizeIsRepeatedAfterAnotherChangeAndARestart(
+            int voters, int added, String leaving) {
+        start(voters, 1);
+        restoreMillis = 15_000;
+        var change = MembershipChange.builder();
+        for (int i = 0; i < added; i++) {
+            change.addVoter(cluster.add());
+        }
+        List<String> old = List.of(leaving.split(" "));
+        old.forEach(change::remove);
+        assertThatThrownBy(request("n1", change.build())::join).hasCauseInstanceOf(NotDone.class);
+        pass(20_000);
+        restoreMillis = 0;
+        request("n1", MembershipChange.builder().addLearner(cluster.add()).build()).join();
+        if (voters != 3) {
+            restartFromSnapshots();
+        }
+
+        request("n1", change.build()).join();
+
+        assertThat(names(members().voters())).hasSize(voters + added - old.size());
+    }
+
+    @Test
+    void swapForAVoterThatIsOlderThanTheLeavingOneIsRefused() {
+        start(1, 1);
+        for (int i = 0; i < 2; i++) {
+            String added = cluster.add();
+            request("n1", MembershipChange.builder().addVoter(added).build()).join();
+            group.on("n1").awaitVoter(NodeId.of(added)).join();
+        }
+
+        var call = request("n1", MembershipChange.builder().addVoter("n2").remove("n3").build());
+
+        assertThatThrownBy(call::join).hasMessageContaining("already a member");
+    }
+
+    @Test
+    void onlyASwapThatLeavesFewerVotersWarns() {
+        start(3, 1);
+        try (var log = new LoggedLines(AdminCoordinator.class)) {
+            cluster.kill("n2");
+            pass(5_000);
+            request("n1", swap("n2").build()).join();
+            pass(10_000);
+            assertThat(log.warnings()).isEmpty();
+
+            request("n1", MembershipChange.builder().addVoter("n4").remove("n3").build()).join();
+
+            assertThat(log.warnings())
+                    .singleElement()
+                    .asString()
+                    .contains("found 3 voters, and has left 2");
+        }
     }
 
     @ParameterizedTest
