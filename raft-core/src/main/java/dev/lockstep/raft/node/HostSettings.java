@@ -42,6 +42,8 @@ public abstract class HostSettings {
     @Nullable Long seed;
     @Nullable AutopilotOptions autopilot;
     boolean sharedMembership;
+    List<NodeId> founders = List.of();
+    boolean join;
     int coreThreads = (Runtime.getRuntime().availableProcessors() + 1) / 2;
     int applyThreads = Math.max(2, Runtime.getRuntime().availableProcessors());
     Duration stallTimeout = Duration.ofSeconds(1);
@@ -85,6 +87,31 @@ public abstract class HostSettings {
      */
     public RaftHost.Builder groupOptions(Function<String, @Nullable RaftOptions> lookup) {
         optionsLookup = Objects.requireNonNull(lookup, "lookup");
+        return self();
+    }
+
+    /**
+     * Names the initial voters of the groups that are opened without a list of their own. Give all
+     * hosts the same names, and keep them when the cluster grows. Any other host waits to be added,
+     * unless {@link #join} is set. Default: all peers, or none with {@code join}.
+     *
+     * @throws IllegalArgumentException if a name is not a valid {@link NodeId}
+     * @since 0.10
+     */
+    public RaftHost.Builder founders(String... nodes) {
+        founders = Arrays.stream(nodes).map(NodeId::of).distinct().toList();
+        return self();
+    }
+
+    /**
+     * Makes {@link RaftHost#open(String, StateMachine)} ask for a vote if the replica is empty and
+     * the group exists without this host. Only {@link #founders} then bootstrap. Unlike with {@link
+     * RaftHost#join}, a removed member that still has its data stays out. Default: false.
+     *
+     * @since 0.10
+     */
+    public RaftHost.Builder join(boolean join) {
+        this.join = join;
         return self();
     }
 

@@ -47,7 +47,9 @@ record HostStartup(
                         settings.optionsLookup,
                         transport.maxMessageBytes(),
                         settings.autopilot == null ? null : settings.autopilot.rules,
-                        settings.sharedMembership);
+                        settings.sharedMembership,
+                        settings.founders,
+                        settings.join);
         settings.witnesses.check(peers.nodes(), options);
         LogStore store = storage.open(cluster, self);
         try {

@@ -70,9 +70,9 @@ public final class RaftHost extends HostOperations implements AutoCloseable {
      * only a majority. All hosts must have the same peers; if they do not, use {@link #open(String,
      * List, StateMachine)} or {@link HostSettings#sharedMembership}.
      *
-     * <p>To add a host to an existing group, use {@link #join}. If such a host uses this method
-     * instead, its replica receives no entries and learns of no leader until {@link
-     * RaftGroup#changeMembers} adds it.
+     * <p>{@link HostSettings#founders} names other initial voters. A host that is no member of an
+     * existing group receives no entries until {@link RaftGroup#changeMembers} adds it. With {@link
+     * HostSettings#join}, or by calling {@link #join} instead, it requests that itself.
      *
      * @param group the group's name, the same on every host
      * @param machine a state machine in its initial state, used by this replica only. Its state is

@@ -25,6 +25,16 @@ record HostFlag(String name, String key, String label, String description) {
     private static final List<HostFlag> OPTIONAL =
             List.of(
                     new HostFlag(
+                            "--founders",
+                            "founders",
+                            "NODE,...",
+                            "The initial voters of a new cluster (all peers, or none with --join)."),
+                    new HostFlag(
+                            "--join",
+                            "join",
+                            "",
+                            "Ask to become a voter if this node is empty and the cluster exists."),
+                    new HostFlag(
                             "--zone",
                             "zone",
                             "NAME",
@@ -99,7 +109,7 @@ record HostFlag(String name, String key, String label, String description) {
             return option.type(boolean.class).build();
         }
         return option.paramLabel(label)
-                .type(key.equals("peers") ? String[].class : String.class)
+                .type(key.equals("peers") || key.equals("founders") ? String[].class : String.class)
                 .build();
     }
 

@@ -145,7 +145,6 @@ public final class KvNode implements AutoCloseable {
     static KvNode start(
             HostConfig config,
             int applicationVersion,
-            List<NodeId> founders,
             InetSocketAddress redis,
             @Nullable InetSocketAddress http,
             long maxMemoryBytes,
@@ -157,12 +156,13 @@ public final class KvNode implements AutoCloseable {
         if (http != null) {
             builder.extension(AdminConfig.builder(config).listen(http).build());
         }
-        return open(builder.start(), founders, redis, maxMemoryBytes, clients);
+        return open(builder.start(), null, redis, maxMemoryBytes, clients);
     }
 
+    /** Opens the group with the given founders, or as the host is configured if they are null. */
     private static KvNode open(
             RaftHost host,
-            List<NodeId> founders,
+            @Nullable List<NodeId> founders,
             InetSocketAddress redis,
             long maxMemoryBytes,
             ClientSettings clients)
@@ -178,7 +178,8 @@ public final class KvNode implements AutoCloseable {
                                         : List.of("the Redis port is not bound yet"));
             }
             KvStore store = new KvStore(host.memory().limitBytes());
-            RaftGroup group = host.open(GROUP, founders, store);
+            RaftGroup group =
+                    founders == null ? host.open(GROUP, store) : host.open(GROUP, founders, store);
             KvServer server =
                     KvServer.start(group, store, Clock.SYSTEM, redis, clients, host.memory());
             bound.set(true);

@@ -5,7 +5,6 @@ import dev.lockstep.examples.kv.protocol.MemorySize;
 import dev.lockstep.raft.config.AdminConfig;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.model.NodeId;
-import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.node.RaftHost;
 import java.io.Closeable;
 import java.io.IOException;
@@ -14,8 +13,6 @@ import java.net.InetSocketAddress;
 import java.nio.charset.Charset;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
@@ -54,13 +51,6 @@ public final class Server implements Callable<Integer> {
             description = "A properties file with these options or any Lockstep configuration key.")
     @SuppressWarnings("UnusedVariable") // read by configFile before the other options
     private Path config = Path.of("");
-
-    @Option(
-            names = "--founders",
-            split = ",",
-            paramLabel = "NODE",
-            description = "The initial voters of a new cluster (all peers).")
-    private List<String> founders = new ArrayList<>();
 
     @Option(
             names = "--redis-port",
@@ -226,7 +216,6 @@ public final class Server implements Callable<Integer> {
                 KvNode.start(
                         host,
                         applicationVersion(),
-                        founders(founders, host.node(), host.peers()),
                         redis,
                         http,
                         maxMemoryBytes(),
@@ -296,36 +285,6 @@ public final class Server implements Callable<Integer> {
                             + applicationVersion);
         }
         return applicationVersion;
-    }
-
-    /** Returns the nodes that bootstrap the group or, on a later node, those to learn it from. */
-    static List<NodeId> founders(List<String> founders, NodeId self, List<PeerAddress> peers) {
-        List<NodeId> known = peers.stream().map(PeerAddress::node).toList();
-        if (founders.isEmpty()) {
-            return known;
-        }
-        List<NodeId> named = founders.stream().map(String::trim).map(NodeId::of).toList();
-        List<NodeId> others = known.stream().filter(node -> !node.equals(self)).toList();
-        if (!named.contains(self) && !others.isEmpty()) {
-            // This node never bootstraps, so founders that have left the cluster do not matter.
-            if (named.stream().anyMatch(known::contains)) {
-                return named;
-            }
-            LoggerFactory.getLogger(Server.class)
-                    .warn(
-                            "Ignoring --founders {}: none is in --peers. That is harmless if they have left the cluster; otherwise correct either option",
-                            named);
-            return others;
-        }
-        for (NodeId founder : named) {
-            if (!known.contains(founder)) {
-                throw new IllegalArgumentException(
-                        "--founders includes "
-                                + founder
-                                + ", which is not in --peers; list it there, even if it has left the cluster");
-            }
-        }
-        return named;
     }
 
     private static InetSocketAddress address(

@@ -146,7 +146,7 @@ class KubernetesManifestTest {
                     .startsWith(get(container, "volumeMounts.data.mountPath") + "/");
             assertThat(variables.get("LOCKSTEP_BACKUP_DIRECTORY"))
                     .isEqualTo(get(container, "volumeMounts.backups.mountPath"));
-            assertThat(option(line, "--founders"))
+            assertThat(List.of(variables.get("LOCKSTEP_FOUNDERS").split(",", -1)))
                     .isEqualTo(pods.stream().map(each -> each.node().value()).toList());
             assertThat(option(line, "--redis-port"))
                     .isEqualTo(get(container, "ports.redis.containerPort"));

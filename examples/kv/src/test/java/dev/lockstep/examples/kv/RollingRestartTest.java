@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import dev.lockstep.examples.kv.command.ClientSettings;
 import dev.lockstep.examples.kv.store.MemoryLimit;
 import dev.lockstep.raft.config.HostConfig;
-import dev.lockstep.raft.model.NodeId;
 import io.netty.handler.ssl.SslContextBuilder;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -130,7 +129,6 @@ class RollingRestartTest {
                 KvNode.start(
                         HostConfig.loader().map(config).load(),
                         KvNode.APPLICATION_VERSION,
-                        NODES.stream().map(NodeId::of).toList(),
                         new InetSocketAddress(
                                 InetAddress.getLoopbackAddress(), redisPorts.get(node)),
                         null,

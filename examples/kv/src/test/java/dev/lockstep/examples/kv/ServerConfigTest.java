@@ -162,15 +162,7 @@ class ServerConfigTest {
                             Map.of(),
                             "--election-timeout=200ms",
                             "--data=" + data);
-            try (KvNode node =
-                            KvNode.start(
-                                    config,
-                                    2,
-                                    List.of(config.node()),
-                                    anyPort,
-                                    null,
-                                    0,
-                                    ClientSettings.DEFAULTS);
+            try (KvNode node = KvNode.start(config, 2, anyPort, null, 0, ClientSettings.DEFAULTS);
                     RespClient client =
                             RespClient.connect(node.redisPort(), Duration.ofSeconds(30))) {
                 assertThat(client.call("INCR", "starts")).isEqualTo(Reply.of(++starts));

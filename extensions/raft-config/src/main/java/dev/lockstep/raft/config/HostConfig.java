@@ -55,6 +55,9 @@ public final class HostConfig {
         transport = TransportConfig.read(settings, peers);
         autopilot = readAutopilot(settings);
         settings.apply(Keys.HOST, RaftHost.builder()); // reports invalid values at load time
+        if (!isWitness()) { // a witness takes the founders from the other hosts
+            FounderKeys.check(settings, node, peers);
+        }
         ClientConfig.server(settings);
         BackupConfig.schedule(settings, directory);
         addAdmin(RaftHost.builder());

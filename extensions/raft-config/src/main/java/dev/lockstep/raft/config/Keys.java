@@ -39,6 +39,8 @@ final class Keys {
                                                     ? MemoryBudget.defaultLimitBytes()
                                                     : longBytes(v))),
                     key("zone", (b, v) -> b.zone(Values.text(v))),
+                    key("founders", (b, v) -> b.founders(list(v))),
+                    key("join", (b, v) -> b.join(bool(v))),
                     key("witnesses", (b, v) -> b.witnesses(list(v))),
                     key("core-threads", (b, v) -> b.coreThreads(integer(v))),
                     key("apply-threads", (b, v) -> b.applyThreads(integer(v))),

@@ -21,7 +21,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.core.env.Environment;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.integration.support.locks.LockRegistry;
 
 /** {@link Coordination}, and its adapters for the libraries that are on the class path. */
@@ -34,7 +34,7 @@ final class CoordinationConfiguration {
     @Lazy(false)
     @ConditionalOnMissingBean
     Coordination lockstepCoordination(
-            Environment environment,
+            ConfigurableEnvironment environment,
             Optional<RaftHost> host,
             RaftGroups groups,
             ObjectProvider<MicrometerTracing> tracing,
@@ -63,7 +63,7 @@ final class CoordinationConfiguration {
                                             .buildForClient()));
             return builder.connect(groups.get(group));
         }
-        return MemberConfiguration.joins(environment)
+        return new EnvironmentSettings(environment).joinsWithoutFounders()
                 ? builder.join(host.get())
                 : builder.open(host.get());
     }

@@ -23,7 +23,7 @@ import org.springframework.util.function.SingletonSupplier;
 
 /** Passes the {@code lockstep.*} properties of a Spring environment to a {@link ConfigLoader}. */
 final class EnvironmentSettings {
-    /** The keys that the starter reads itself. The loader does not know them. */
+    /** The keys that the starter reads itself. They are not passed to the loader. */
     static final List<String> STARTER_KEYS =
             List.of(
                     "enabled",
@@ -42,11 +42,11 @@ final class EnvironmentSettings {
     /** What a temporary node ignores: its identity, its directory and all that uses the network. */
     private static final Pattern DEPLOYMENT_KEY =
             Pattern.compile(
-                    "lockstep(cluster|node|peer|witness|seed|storagedirectory|transport|tls|admin|client|autopilot).*");
+                    "lockstep(cluster|node|peer|founders|witness|seed|storagedirectory|transport|tls|admin|client|autopilot).*");
 
     /** What a node ignores once its peers are cleared. */
     private static final Pattern PEER_KEY =
-            Pattern.compile("lockstep(witness|transport|tls|autopilot).*");
+            Pattern.compile("lockstep(founders|witness|transport|tls|autopilot).*");
 
     private static final Logger LOG = LoggerFactory.getLogger(EnvironmentSettings.class);
     private static final Pattern DATA_SIZE = Pattern.compile("(?i)^\\s*([\\d.]+\\s*[KMGT])B\\s*$");
@@ -74,6 +74,20 @@ final class EnvironmentSettings {
 
     boolean isTemporary() {
         return temporary;
+    }
+
+    /** Returns {@code lockstep.join}, in any of Spring's spellings of a boolean. */
+    boolean joins() {
+        return !temporary
+                && Binder.get(environment).bind("lockstep.join", Boolean.class).orElse(false);
+    }
+
+    /**
+     * Returns whether {@code lockstep.join} is set without founders. It then applies only to the
+     * starter's own groups, which it opens with {@code RaftHost.join}.
+     */
+    boolean joinsWithoutFounders() {
+        return joins() && (!has("founders") || emptiedBy("founders").isPresent());
     }
 
     /** Applies the loader's rule: a literal empty value clears what a lower source has set. */

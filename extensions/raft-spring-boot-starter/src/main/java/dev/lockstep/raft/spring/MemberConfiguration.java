@@ -21,7 +21,6 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
@@ -40,22 +39,19 @@ final class MemberConfiguration implements DisposableBean {
 
     private final HostConfig config;
     private final boolean join;
+    private final boolean withoutFounders;
     private final boolean temporary;
 
     MemberConfiguration(ConfigurableEnvironment environment) {
         EnvironmentSettings settings = new EnvironmentSettings(environment);
         config = SingleNode.loadOrDefault(settings);
         temporary = settings.isTemporary();
-        join = joins(environment);
+        join = settings.joins();
+        withoutFounders = settings.joinsWithoutFounders();
         if (join && !settings.has("peers")) {
             throw new IllegalArgumentException(
                     "lockstep.join is true, but there is no cluster to join; set lockstep.peers");
         }
-    }
-
-    static boolean joins(Environment environment) {
-        return !EnvironmentSettings.isTemporary(environment)
-                && Binder.get(environment).bind("lockstep.join", Boolean.class).orElse(false);
     }
 
     /** Spring destroys this bean after those that it created, also when startup has failed. */
@@ -80,7 +76,8 @@ final class MemberConfiguration implements DisposableBean {
             List<HostService> services)
             throws IOException {
         Map<String, StateMachine> machines = StateMachineProxies.resolve(beans);
-        RaftHost.Builder builder = config.hostBuilder().sharedMembership(true);
+        RaftHost.Builder builder =
+                config.hostBuilder().sharedMembership(true).join(join && !withoutFounders);
         Optional<MicrometerMetrics> metrics =
                 Optional.ofNullable(registries.getIfUnique())
                         .map(
@@ -92,7 +89,7 @@ final class MemberConfiguration implements DisposableBean {
         RaftHost host = SingleNode.start(config, builder);
         try {
             metrics.ifPresent(meters -> meters.bind(host));
-            machines.forEach(join ? host::join : host::open);
+            machines.forEach(withoutFounders ? host::join : host::open);
             if (temporary) {
                 Stores.checkTemporary(
                         host.groups().stream()

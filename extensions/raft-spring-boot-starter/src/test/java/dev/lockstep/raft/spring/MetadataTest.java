@@ -34,6 +34,6 @@ class MetadataTest {
         var metadata = JsonParser.parseString(MetadataGenerator.generate(ROOT)).getAsJsonObject();
         assertThat(metadata.getAsJsonArray("properties"))
                 .map(property -> property.getAsJsonObject().get("name").getAsString())
-                .containsExactlyInAnyOrderElementsOf(expected);
+                .containsExactlyInAnyOrderElementsOf(expected.stream().distinct().toList());
     }
 }

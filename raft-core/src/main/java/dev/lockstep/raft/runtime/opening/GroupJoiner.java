@@ -49,11 +49,22 @@ final class GroupJoiner {
                         false,
                         open -> {
                             if (!open.core().self().isWitness() && open.core().lastIndex() == 0) {
-                                request();
+                                requestUnlessBootstrapping(
+                                        open.core().foundingState().initialNodes());
                             }
                         },
                         notOpened ->
                                 LOG.debug("{} does not join {}", node, group.group(), notOpened));
+    }
+
+    /** An initial voter has nothing to ask for, unless the group turns out to exist without it. */
+    private void requestUnlessBootstrapping(List<NodeId> initialVoters) {
+        if (initialVoters.contains(node) && group.view().history() == null) {
+            long delayNanos = group.options().electionTimeout().toNanos();
+            group.context().coreLoop().after(delayNanos, this::requestIfEmpty);
+        } else {
+            request();
+        }
     }
 
     /** After a restart the request fails, because the replica is already a member. */

@@ -24,6 +24,8 @@ public final class GroupOptions {
     private final long maxMessageBytes;
     private final @Nullable AutopilotRules autopilot;
     private final boolean sharedMembership;
+    final List<NodeId> founders;
+    final boolean join;
 
     // All are written under this object's lock.
     private volatile Overrides overrides = Overrides.NONE;
@@ -37,6 +39,8 @@ public final class GroupOptions {
      * @param maxMessageBytes the transport's limit
      * @param autopilot null if the autopilot is off
      * @param sharedMembership whether the voters of existing groups bootstrap new ones
+     * @param founders the configured initial voters, or empty
+     * @param join whether an empty replica asks to become a voter
      */
     public GroupOptions(
             RaftOptions host,
@@ -44,7 +48,11 @@ public final class GroupOptions {
             Function<String, @Nullable RaftOptions> lookup,
             long maxMessageBytes,
             @Nullable AutopilotRules autopilot,
-            boolean sharedMembership) {
+            boolean sharedMembership,
+            List<NodeId> founders,
+            boolean join) {
+        this.founders = founders;
+        this.join = join;
         this.sharedMembership = sharedMembership;
         this.autopilot = autopilot;
         this.host = host;

@@ -163,7 +163,16 @@ public final class HostGroups {
      * @throws IllegalStateException if the group is already open or the host is closed
      */
     public GroupHandle open(GroupId group, StateMachine machine) {
-        return open(group, nodes, founderSource(), machine);
+        NodeId self = store.identity().node();
+        List<NodeId> founders =
+                options.founders.isEmpty() && !options.join ? nodes : options.founders;
+        // A host that does not bootstrap can learn of the group from any peer.
+        List<NodeId> named = founders.contains(self) ? founders : otherPeers();
+        GroupHandle handle = open(group, named, founderSource(), machine);
+        if (options.join && !options.isStandby(self)) {
+            new GroupJoiner(handle, self, MembershipChange.Action.JOIN).requestIfEmpty();
+        }
+        return handle;
     }
 
     /** The peers of a host that already has groups may differ from the cluster's voters. */
