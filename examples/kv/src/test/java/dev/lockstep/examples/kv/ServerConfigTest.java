@@ -46,6 +46,18 @@ class ServerConfigTest {
     }
 
     @Test
+    void foundersAndJoinReachTheHostConfiguration() {
+        assertThatThrownBy(() -> load("", Map.of(), "--founders=n2", "--founders=n1"))
+                .hasMessageContainingAll("--founders", "n2, which is not among the peers");
+        assertThatThrownBy(() -> load("", Map.of("LOCKSTEP_FOUNDERS", "n1,n3")))
+                .hasMessageContaining("n3, which is not among the peers");
+        assertThatThrownBy(() -> load("", Map.of("LOCKSTEP_JOIN", "true")))
+                .hasMessageContaining("no cluster to join");
+        assertThatThrownBy(() -> load("", Map.of(), "--join"))
+                .hasMessageContaining("no cluster to join");
+    }
+
+    @Test
     void flagsOverrideVariablesWhichOverrideTheFile() throws IOException {
         HostConfig config =
                 load(

@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
@@ -195,6 +197,28 @@ class EnvironmentSettingsTest {
         override("profile", "lockstep.join", "true");
         assertThatThrownBy(() -> new MemberConfiguration(environment))
                 .hasMessageContaining("no cluster to join");
+    }
+
+    @Test
+    void foundersChangeHowTheStarterJoins() {
+        override("profile", "lockstep.join", "yes");
+        assertThat(new EnvironmentSettings(environment).joinsWithoutFounders()).isTrue();
+        environment
+                .getPropertySources()
+                .addFirst(
+                        new SystemEnvironmentPropertySource(
+                                "variables", Map.of("LOCKSTEP_FOUNDERS", "n1,n2")));
+        assertThat(new EnvironmentSettings(environment).joinsWithoutFounders()).isFalse();
+        override("empty", "lockstep.founders", "${FOUNDERS:}");
+        assertThat(new EnvironmentSettings(environment).joinsWithoutFounders()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"lockstep.temporary, true", "lockstep.peers, ''"})
+    void localNodeIgnoresTheFoundersOfItsCluster(String key, String value) {
+        override("cluster", "lockstep.founders", "n1,n2");
+        override("profile", key, value);
+        assertThat(load().node().value()).isEqualTo("single-node");
     }
 
     @Test

@@ -151,6 +151,7 @@ class GuideConfigurationTest {
                             block("peers"),
                             "NODE_NAME=n1",
                             "lockstep.peers=" + peer,
+                            "lockstep.founders=n1",
                             "lockstep.tls.certificate=" + certificate,
                             "lockstep.tls.key=" + key,
                             "lockstep.tls.trusted=" + certificate)) {

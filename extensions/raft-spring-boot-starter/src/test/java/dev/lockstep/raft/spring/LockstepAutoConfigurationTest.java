@@ -149,6 +149,41 @@ class LockstepAutoConfigurationTest {
     }
 
     @Test
+    void oneConfigurationBootstrapsOnTheFounderAndJoinsElsewhere() throws IOException {
+        String founder = ports.next("n1");
+        var second = withFounder("n2", founder, ports.next("n2"));
+        withFounder("n1", founder)
+                .run(
+                        context -> {
+                            assertThat(increment(context)).isEqualTo(1);
+                            List<RaftGroup> groups = context.getBean(RaftHost.class).groups();
+                            assertThat(groups).hasSize(2);
+                            second.run(
+                                    joined -> {
+                                        for (RaftGroup group : groups) {
+                                            SOON.until(
+                                                    () ->
+                                                            group.members()
+                                                                            .membership()
+                                                                            .voters()
+                                                                            .size()
+                                                                    == 2);
+                                        }
+                                        assertThat(increment(joined)).isEqualTo(2);
+                                    });
+                        });
+    }
+
+    private ApplicationContextRunner withFounder(String node, String... peers) throws IOException {
+        return member(node, peers)
+                .withBean("counter", Counter.class)
+                .withPropertyValues(
+                        "lockstep.founders=n1",
+                        "lockstep.join=true",
+                        "lockstep.storage.directory=" + directory.resolve(node));
+    }
+
+    @Test
     void twoMembersServeWithTheirWitnessUpAndDown() throws IOException {
         String peers = String.join(",", ports.next("n1"), ports.next("n2"), ports.next("w"));
         var second = besideWitness("n2", peers);
