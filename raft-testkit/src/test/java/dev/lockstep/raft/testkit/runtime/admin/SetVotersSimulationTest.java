@@ -299,6 +299,17 @@ class SetVotersSimulationTest {
         assertThat(names(members().replicas())).isEqualTo("n1 n2 n4");
     }
 
+    @Test
+    void simultaneousShrinksDoNotCombineTheirRemovals() {
+        start(5, 1);
+
+        var calls = List.of(set("n1", "n1 n2 n3"), set("n1", "n1 n4 n5"));
+        pass(30_000);
+
+        assertThat(calls).filteredOn(CompletableFuture::isCompletedExceptionally).hasSize(1);
+        assertThat(names(members().voters())).isIn("n1 n2 n3", "n1 n4 n5");
+    }
+
     static LongStream seeds() {
         return LongStream.rangeClosed(
                 1, Long.getLong("setVoters.seeds", Boolean.getBoolean("lockstep.ci") ? 30 : 4));
