@@ -112,11 +112,11 @@ final class MemberChange {
                 Stream.concat(members.voters().stream(), members.joining().stream())
                         .filter(node -> !wanted.contains(node) && !view.isWitness(node))
                         .toList();
-        List<String> down = wanted.stream().filter(view::isDown).toList();
-        if (!down.isEmpty() && others.stream().anyMatch(view::isUp)) {
+        List<String> down = wanted.stream().filter(node -> !view.isUp(node)).toList();
+        if (!down.isEmpty() && !others.stream().allMatch(view::isDown)) {
             throw new CommandException(
                     Exit.REFUSED,
-                    "no voter was removed, because the leader cannot reach "
+                    "no voter was removed, because the leader is not known to reach "
                             + String.join(", ", down)
                             + "; start each listed node, or leave it out of the list",
                     true);

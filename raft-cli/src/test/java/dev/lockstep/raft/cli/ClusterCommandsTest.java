@@ -148,7 +148,7 @@ class ClusterCommandsTest {
 
         stop("n3");
         SOON.until(() -> run("members list").out().contains("unreachable"));
-        Run.of(environment, "members set n1 n2 n3 --timeout 2s").fails(3, "cannot reach n3");
+        Run.of(environment, "members set n1 n2 n3 --timeout 2s").fails(3, "not known to reach n3");
 
         run("members set n4,n5,n6").prints("Voters: n4, n5, n6");
         run("members set n4,n5,n6").prints("nothing changed");

@@ -331,7 +331,7 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
     }
 
     /**
-     * Makes exactly these nodes the voters: adds the missing ones, waits for their votes, and only
+     * Makes these nodes the full voters: adds the missing ones, waits for their votes, and only
      * then removes the other voters. Witnesses and learners that are not listed stay, except
      * learners that are about to vote. The call works on any replica, and succeeds if nothing is
      * left to do. After a failure or cancellation the added nodes stay, and the same call finishes
@@ -339,8 +339,9 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      *
      * @return a future that completes with the committed configuration. It has no timeout while a
      *     node catches up. It fails with {@link NotDone} if it has removed no voter: when a change
-     *     is refused, a listed voter is down or has lost its directory, or another caller has
-     *     removed a listed node. It fails with {@link OutcomeUnknown} if the removal was started
+     *     is refused, a listed node is down, halted or has lost its directory, or another caller
+     *     has removed a listed node. It fails with {@link OutcomeUnknown} if the removal was
+     *     started
      * @throws IllegalArgumentException if the list is empty or names a node twice
      * @since 0.10
      */

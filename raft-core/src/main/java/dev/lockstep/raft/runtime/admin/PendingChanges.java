@@ -225,7 +225,8 @@ final class PendingChanges {
                     joining);
         }
         int voters = countVoters(configuration.membership());
-        if (voters < pending.votersBefore && !VoterSwap.newNodes(pending.change).isEmpty()) {
+        boolean isSwap = pending.promotes() || !VoterSwap.newNodes(pending.change).isEmpty();
+        if (isSwap && voters < pending.votersBefore) {
             LOG.warn(
                     "{}: the swap {} found {} voters, and has left {}. That is right if it shrinks"
                             + " the group or repeats an unfinished swap. Otherwise it named a"

@@ -13,6 +13,7 @@ import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -52,6 +53,12 @@ final class SetVotersCall {
     /** Why the leader has refused a change that expected {@link #latest}. */
     private @Nullable NotDone refusal;
 
+    /** The failure of the call if it makes no further progress. */
+    private @Nullable NotDone obstacle;
+
+    /** Counts the refusals. Only a configuration that was confirmed later can explain one. */
+    private int round;
+
     SetVotersCall(
             AdminCoordinator coordinator,
             CoreScheduler loop,
@@ -79,32 +86,40 @@ final class SetVotersCall {
         loop.after(replica.options().heartbeatInterval().toNanos(), this::poll);
         Configuration own = view.configuration();
         boolean hasLeader = view.roleView().leader() != null;
+        int asked = round;
         if (!hasLeader || own == null || !own.membership().contains(replica.core().self())) {
-            coordinator.removal.ask(notice -> advance(notice.configuration()));
+            coordinator.removal.ask(notice -> advance(asked, notice.configuration()));
         }
         if (hasLeader && readIndex == UNKNOWN) {
-            replica.readIndex(index -> readIndex = Math.min(readIndex, index));
+            replica.readIndex(
+                    index -> readIndex = Math.min(readIndex, asked == round ? index : UNKNOWN));
         } else if (hasLeader && view.commitIndex() < readIndex) {
             progressed();
-        } else if (hasLeader && own != null && own.committed() && !own.membership().isJoint()) {
-            advance(own);
+        } else if (hasLeader && own != null && own.committed()) {
+            advance(asked, own);
         }
         if (!isChanging && hasWaited(replica.options().proposalTimeout())) {
             String text = "no leader confirmed the members; " + coordinator.deadlinePassed();
-            fail(refusal == null ? new NotDone(NotDone.Reason.NO_LEADER, text) : refusal);
+            fail(obstacle == null ? new NotDone(NotDone.Reason.NO_LEADER, text) : obstacle);
         }
     }
 
-    private void advance(Configuration now) {
-        if (ended || waiter.future().isDone() || isChanging || now.membership().isJoint()) {
+    private void advance(int asked, Configuration now) {
+        boolean isOutdated = asked != round || (latest != null && now.index() < latest.index());
+        if (ended
+                || waiter.future().isDone()
+                || isChanging
+                || isOutdated
+                || now.membership().isJoint()) {
             return;
         }
         if (latest == null || now.index() > latest.index()) {
             latest = now;
             refusal = null;
             progressed();
-        } else if (now.index() < latest.index() || refusal != null) {
-            return; // the leader may have refused because of a configuration that has yet to arrive
+        } else if (refusal != null) {
+            fail(refusal);
+            return;
         }
         Membership members = now.membership();
         List<NodeId> missing = new ArrayList<>(wanted);
@@ -118,51 +133,60 @@ final class SetVotersCall {
                             + members);
         } else if (!missing.isEmpty()) {
             change(Action.ADD_VOTER, missing, now);
-        } else if (members.joining().stream().anyMatch(each -> wanted.contains(each.node()))) {
-            progressed();
         } else {
-            removeOthers(now);
+            removeOthersIfReady(now);
         }
     }
 
-    /**
-     * A listed voter that is down ends the call unless the voters that would leave are down too.
-     */
-    private void removeOthers(Configuration now) {
-        List<NodeId> others = new ArrayList<>();
+    /** Returns the nodes that have not responded. Ends the call if a listed one is no member. */
+    private List<NodeId> silent(Membership members) {
         List<NodeId> silent = new ArrayList<>();
-        for (ReplicaId voter : presentAndFutureVoters(now.membership())) {
-            NodeId node = voter.node();
+        for (ReplicaId member : presentAndFutureVoters(members)) {
+            NodeId node = member.node();
             ReplicaId responder = running.get(node);
             if (responder == null) {
                 replica.identify(node, loop.clock().nanoTime(), from -> running.put(node, from));
-            }
-            if (!wanted.contains(node)) {
-                if (!voter.isWitness()) {
-                    others.add(node);
-                }
-            } else if (responder == null) {
                 silent.add(node);
-            } else if (!responder.equals(voter)) {
+            } else if (wanted.contains(node) && !responder.equals(member)) {
                 refuse(node + " has lost its directory, and has no vote until you replace it");
-                return;
             }
         }
+        return silent;
+    }
+
+    /** While a listed voter is down, only voters that are down too may leave. */
+    private void removeOthersIfReady(Configuration now) {
+        List<NodeId> silent = silent(now.membership());
+        List<NodeId> awaited = silent.stream().filter(wanted::contains).toList();
+        List<NodeId> joining =
+                now.membership().joining().stream()
+                        .map(ReplicaId::node)
+                        .filter(wanted::contains)
+                        .toList();
+        List<NodeId> others =
+                presentAndFutureVoters(now.membership()).stream()
+                        .filter(each -> !each.isWitness() && !wanted.contains(each.node()))
+                        .map(ReplicaId::node)
+                        .toList();
         boolean isLate =
                 hasWaited(
-                        replica.options()
-                                .electionTimeout()
-                                .multipliedBy(VoterCheck.GRACE_TIMEOUTS));
-        if (silent.isEmpty() || (isLate && others.stream().noneMatch(running::containsKey))) {
-            if (others.isEmpty()) {
-                succeed(now);
-            } else {
-                change(Action.REMOVE, others, now);
-            }
-        } else if (hasWaited(replica.options().proposalTimeout())) {
-            refuse(
-                    silent
-                            + " did not respond; start each listed node, or leave it out of the list");
+                                replica.options()
+                                        .electionTimeout()
+                                        .multipliedBy(VoterCheck.GRACE_TIMEOUTS))
+                        || hasWaited(replica.options().proposalTimeout());
+        if (ended) {
+            return;
+        } else if (!joining.isEmpty() && Collections.disjoint(joining, silent)) {
+            progressed();
+        } else if (!joining.isEmpty()
+                || !(awaited.isEmpty() || (isLate && silent.containsAll(others)))) {
+            String text =
+                    " did not respond. Start each listed node and check whether it has halted, or leave it out of the list";
+            obstacle = new NotDone(NotDone.Reason.REFUSED, awaited + text);
+        } else if (others.isEmpty()) {
+            succeed(now);
+        } else {
+            change(Action.REMOVE, others, now);
         }
     }
 
@@ -180,6 +204,9 @@ final class SetVotersCall {
                                     if (cause instanceof NotDone notDone) {
                                         mayHaveRemoved = mayHaveRemovedEarlier;
                                         refusal = notDone;
+                                        round++;
+                                        readIndex = UNKNOWN;
+                                        progressNanos = loop.clock().nanoTime();
                                     } else if (made != null && removes) {
                                         succeed(made);
                                     } else if (made != null) {
@@ -200,6 +227,7 @@ final class SetVotersCall {
 
     private void progressed() {
         progressNanos = loop.clock().nanoTime();
+        obstacle = null;
         running.clear();
         running.put(replica.core().self().node(), replica.core().self());
     }

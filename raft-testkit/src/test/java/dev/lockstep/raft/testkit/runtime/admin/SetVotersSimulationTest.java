@@ -231,6 +231,24 @@ class SetVotersSimulationTest {
     }
 
     @Test
+    void newNodeThatIsLostEndsTheCallButABriefLossDoesNot() {
+        start(3, 1);
+        add(1, 600_000);
+        var call = set("n2", "n1 n2 n4");
+        pass(20_000);
+        cluster.isolate("n4");
+        pass(5_000);
+        cluster.heal();
+        pass(20_000);
+        assertThat(call).isNotDone();
+
+        cluster.isolate("n4");
+
+        assertThatThrownBy(call::join).hasMessageContaining("[n4] did not respond");
+        assertThat(names(members().voters())).isEqualTo("n1 n2 n3");
+    }
+
+    @Test
     void deadVoterIsReplacedWhileAnotherIsDown() {
         start(5, 1);
         add(1, 0);

@@ -489,7 +489,7 @@ class VoterSwapSimulationTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"2, false", "2, true", "3, false", "5, false"})
+    @CsvSource({"2, false", "2, true", "3, false", "3, true", "5, false"})
     void swapForTheNewcomerOfAFinishedSwapIsRefused(int voters, boolean restartsFromSnapshots) {
         start(voters, 1);
         String added = cluster.add();
@@ -544,6 +544,21 @@ class VoterSwapSimulationTest {
         request("n1", change.build()).join();
 
         assertThat(names(members().voters())).hasSize(voters + added - old.size());
+    }
+
+    @Test
+    void interruptedSwapIsRepeatedAfterTheRemovalOfAnotherVoter() {
+        start(4, 1);
+        restoreMillis = 3_000;
+        MembershipChange change = swap("n2").build();
+        var unused = request("n3", change);
+        pass(1_500);
+        cluster.kill("n3");
+        pass(10_000);
+        request("n1", MembershipChange.builder().remove("n3").build()).join();
+
+        assertThat(names(request("n1", change).join().membership().voters()))
+                .containsExactly("n1", "n4", "n5");
     }
 
     @Test
