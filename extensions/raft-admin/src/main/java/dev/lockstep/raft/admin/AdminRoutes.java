@@ -1,5 +1,6 @@
 package dev.lockstep.raft.admin;
 
+import dev.lockstep.raft.admin.cluster.PreStop;
 import dev.lockstep.raft.admin.cluster.SharedCall;
 import dev.lockstep.raft.admin.http.Request;
 import dev.lockstep.raft.admin.http.Response;
@@ -10,6 +11,7 @@ import dev.lockstep.raft.transport.netty.platform.NetworkThreads;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +45,9 @@ final class AdminRoutes implements AutoCloseable {
                     "nodes.js",
                     "pager.js");
 
+    private static final int DEFAULT_WAIT_SECONDS = 60;
+    private static final int MAX_WAIT_SECONDS = 86_400;
+
     private final Map<String, Route> routes = new ConcurrentHashMap<>();
     private final ExecutorService scraper =
             Executors.newSingleThreadExecutor(NetworkThreads.forPool("lockstep-admin-metrics"));
@@ -59,6 +64,7 @@ final class AdminRoutes implements AutoCloseable {
         this.api = api;
         routes.put("/live", probe("live", () -> host.health().notLive()));
         routes.put("/ready", probe("ready", () -> notReady(readinessChecks)));
+        routes.put(PreStop.PATH, new Route(Route.Kind.WAIT, this::preStop));
         SharedCall<Response> scrapes =
                 new SharedCall<>(
                         () ->
@@ -106,6 +112,32 @@ final class AdminRoutes implements AutoCloseable {
         List<String> reasons = new ArrayList<>(host.health().notReady());
         checks.forEach(check -> reasons.addAll(check.get()));
         return reasons.isEmpty() && noGroup ? List.of("no group is open") : reasons;
+    }
+
+    private CompletableFuture<Response> preStop(Request request) {
+        String given = request.parameter("timeoutSeconds");
+        int seconds =
+                given == null
+                        ? DEFAULT_WAIT_SECONDS
+                        : given.matches("[0-9]{1,9}") ? Integer.parseInt(given) : 0;
+        if (seconds < 1 || seconds > MAX_WAIT_SECONDS) {
+            return CompletableFuture.completedFuture(
+                    Response.text(
+                            400, "timeoutSeconds must be from 1 to " + MAX_WAIT_SECONDS + "\n"));
+        }
+        if (stopped) {
+            return CompletableFuture.completedFuture(describe(PreStop.CLOSING));
+        }
+        CompletableFuture<PreStop.Outcome> wait = api.preStop().await(Duration.ofSeconds(seconds));
+        CompletableFuture<Response> response = wait.thenApply(AdminRoutes::describe);
+        var unused = response.whenComplete((sent, cancelled) -> wait.cancel(false));
+        return response;
+    }
+
+    private static Response describe(PreStop.Outcome outcome) {
+        return outcome.timedOut()
+                ? Response.text(503, "not safe to stop\n" + outcome.reason() + "\n")
+                : Response.text(200, "may stop\n" + outcome.reason() + "\n");
     }
 
     private static Route probe(String state, Supplier<List<String>> check) {

@@ -37,8 +37,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A host's admin endpoint: a JSON API, a dashboard, {@code /live}, {@code /ready} and {@code
- * /metrics}.
+ * A host's admin endpoint: a JSON API, a dashboard, {@code /live}, {@code /ready}, {@code
+ * /pre-stop} and {@code /metrics}.
  *
  * <pre>{@code
  * hostBuilder.extension(AdminServer.builder().listen("8080").token(secret).build());

@@ -38,7 +38,8 @@ public final class ClusterSurvey {
     private volatile Map<String, GroupSafety> knownGroups = Map.of();
 
     /** The reports of the nodes that responded, by node, and the conclusions from them. */
-    public record Survey(Map<String, NodeReport> reports, ClusterInfo info) {}
+    record Survey(
+            Map<String, NodeReport> reports, Map<String, GroupSafety> groups, ClusterInfo info) {}
 
     public ClusterSurvey(
             RaftHost host,
@@ -49,6 +50,11 @@ public final class ClusterSurvey {
         this.client = client;
         this.executor = executor;
         this.surveys = new SharedCall<>(() -> local.get().thenCompose(this::survey), executor);
+    }
+
+    /** Returns a survey that starts after this call. */
+    CompletableFuture<Survey> next() {
+        return surveys.get();
     }
 
     /** Returns the cluster's current state. */
@@ -173,7 +179,9 @@ public final class ClusterSurvey {
                                             reports, this::endpoint, this::zone, knownGroups);
                             knownGroups = safety.groups();
                             return new Survey(
-                                    reports, safety.describe(self.cluster(), self.node(), errors));
+                                    reports,
+                                    safety.groups(),
+                                    safety.describe(self.cluster(), self.node(), errors));
                         },
                         executor);
     }

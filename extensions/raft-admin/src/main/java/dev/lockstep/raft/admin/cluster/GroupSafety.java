@@ -158,6 +158,13 @@ record GroupSafety(
         return new GroupSafety(spare, needed, reason, voters, members.learners(), healthy, members);
     }
 
+    /** Returns whether a healthy quorum is known to remain if all these nodes stop. */
+    boolean survivesWithout(Set<String> stopped) {
+        Set<String> rest = new TreeSet<>(counted);
+        rest.removeAll(stopped);
+        return settled != null && spare(settled, rest) >= 0;
+    }
+
     /** Returns the verdict on a known group that no node reports any longer. */
     static GroupSafety unreported(Set<String> voters) {
         return new GroupSafety(

@@ -66,6 +66,9 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
     /** Whether the response is out, and only the rest of an oversized body is awaited. */
     private boolean discarding;
 
+    /** Whether a {@link Route.Kind#WAIT} is running. Its client would take a close as the end. */
+    private boolean waiting;
+
     /** Describes an authenticated POST; null for other requests. */
     private volatile @Nullable String audited;
 
@@ -78,7 +81,7 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     boolean isEvictable() {
-        return audited == null;
+        return audited == null && !waiting;
     }
 
     void disconnect() {
@@ -117,10 +120,11 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
 
     /**
      * A client may close its sending side after a complete request, and still read the response.
+     * That looks like a client that has left, so it ends a wait.
      */
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
-        if (event instanceof ChannelInputShutdownEvent && (!received || discarding)) {
+        if (event instanceof ChannelInputShutdownEvent && (!received || discarding || waiting)) {
             disconnect();
         }
         context.fireUserEventTriggered(event);
@@ -245,6 +249,10 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
         if (!returnsData) {
             audit("started");
         }
+        if (route.kind() == Route.Kind.WAIT) {
+            runWait(route, request, permits);
+            return;
+        }
         setDeadline(
                 route.kind().needsCredentials()
                         ? shared.timeouts().change()
@@ -267,6 +275,21 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
                                         audit("not delivered: " + LogText.reason(failure));
                                         disconnect();
                                     }
+                                });
+    }
+
+    private void runWait(Route route, Request request, Semaphore permits) {
+        waiting = true;
+        cancelDeadline();
+        channel.closeFuture().addListener(closed -> permits.release());
+        CompletableFuture<Response> response = route.handler().apply(request);
+        channel.closeFuture().addListener(closed -> response.cancel(false));
+        var unused =
+                response.thenCompose(this::deliver)
+                        .exceptionally(
+                                failure -> {
+                                    disconnect();
+                                    return null;
                                 });
     }
 

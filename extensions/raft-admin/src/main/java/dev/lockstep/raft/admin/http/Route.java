@@ -11,6 +11,8 @@ public record Route(Kind kind, Function<Request, CompletableFuture<Response>> ha
         PROBE(Integer.MAX_VALUE),
         /** A GET without credentials. */
         READ(128),
+        /** Like a read, but it sets its own deadline, and is cancelled if the client leaves. */
+        WAIT(8),
         /** A POST with credentials, which is logged. */
         CHANGE(64),
         /** Like a change, but its response is application data and stays out of the log. */

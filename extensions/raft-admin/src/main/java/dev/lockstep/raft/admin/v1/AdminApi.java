@@ -32,6 +32,7 @@ import dev.lockstep.raft.admin.api.WatchRequest;
 import dev.lockstep.raft.admin.cluster.ClusterSurvey;
 import dev.lockstep.raft.admin.cluster.NodeReport;
 import dev.lockstep.raft.admin.cluster.PeerClient;
+import dev.lockstep.raft.admin.cluster.PreStop;
 import dev.lockstep.raft.admin.cluster.SharedCall;
 import dev.lockstep.raft.admin.doctor.Comparisons;
 import dev.lockstep.raft.admin.doctor.NodeFacts;
@@ -119,6 +120,7 @@ public final class AdminApi implements AutoCloseable {
     private final PeerClient peers;
     private final SharedCall<NodeReport> reports;
     private final ClusterSurvey survey;
+    private final PreStop preStop;
     private final Comparisons comparisons = new Comparisons(this::diagnose, System::nanoTime);
     private final List<Runnable> registrations = new ArrayList<>();
     private final SharedCall<Diagnosis> diagnoses;
@@ -151,8 +153,10 @@ public final class AdminApi implements AutoCloseable {
         NodeReporter reporter =
                 new NodeReporter(
                         host, recorder, () -> comparisons.without(host::findings), executor);
-        reports = new SharedCall<>(reporter::report, executor);
+        reports =
+                new SharedCall<>(() -> reporter.report().thenApply(this::withStopPhase), executor);
         survey = new ClusterSurvey(host, reports::get, peers, executor);
+        preStop = new PreStop(host, survey, executor);
         Doctor doctor =
                 new Doctor(
                         survey,
@@ -170,6 +174,15 @@ public final class AdminApi implements AutoCloseable {
         if (tls != null) {
             registrations.add(host.reportCertificates(() -> tls.certificates("admin")));
         }
+    }
+
+    private NodeReport withStopPhase(NodeReport report) {
+        return report.with(preStop.phase());
+    }
+
+    /** Returns the wait that precedes this node's termination. */
+    public PreStop preStop() {
+        return preStop;
     }
 
     private CompletableFuture<ClusterInfo> status() {
@@ -354,9 +367,10 @@ public final class AdminApi implements AutoCloseable {
         }
     }
 
-    /** Answers the watches that wait for a change, so that they do not delay closing. */
+    /** Answers the requests that only wait, so that they do not delay closing. */
     public void stop() {
         coordination.close();
+        preStop.close();
     }
 
     @Override

@@ -1,0 +1,179 @@
+package dev.lockstep.raft.admin.cluster;
+
+import dev.lockstep.raft.admin.api.Members;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides from successive surveys when a terminating node stops. Pure, and not thread-safe.
+ *
+ * <p>Terminating nodes take turns by the one-bit mutual exclusion algorithm. A node that its groups
+ * can spare reports {@link StopPhase#LEAVING}, and stops if a later survey shows that they can
+ * spare it together with all other leaving nodes. Of any two nodes, the later one to report thus
+ * sees the other. In a conflict the node with the greater name withdraws, so no cycle forms.
+ */
+final class StopDecision {
+    /** Lets nodes that are terminated together see each other before the first one is gone. */
+    static final Duration MIN_WAIT = Duration.ofSeconds(2);
+
+    /** A group that has had no leader for so many election timeouts has lost its quorum. */
+    static final int LEADERLESS_TIMEOUTS = 5;
+
+    private final String self;
+    private final Duration leaderlessLimit;
+
+    /** The nodes whose latest report had a phase, including those that have stopped since. */
+    private final Set<String> terminating = new HashSet<>();
+
+    private Map<String, Duration> leaderlessSince = Map.of();
+    private StopPhase phase = StopPhase.WAITING;
+
+    record Verdict(boolean stop, String reason) {}
+
+    StopDecision(String self, Duration electionTimeout) {
+        this.self = self;
+        this.leaderlessLimit = electionTimeout.multipliedBy(LEADERLESS_TIMEOUTS);
+    }
+
+    /** Returns the phase that peers must see before the next survey starts. */
+    StopPhase phase() {
+        return phase;
+    }
+
+    /**
+     * Takes the next survey.
+     *
+     * @param elapsed the time since the wait began
+     */
+    Verdict next(
+            Map<String, NodeReport> reports, Map<String, GroupSafety> groups, Duration elapsed) {
+        TreeSet<String> leaving = new TreeSet<>();
+        reports.forEach(
+                (node, report) -> {
+                    if (report.stopPhase() == null) {
+                        terminating.remove(node);
+                    } else {
+                        terminating.add(node);
+                    }
+                    if (report.stopPhase() == StopPhase.LEAVING && !node.equals(self)) {
+                        leaving.add(node);
+                    }
+                });
+        terminating.add(self);
+
+        Map<String, GroupSafety> guarded = guardedGroups(reports, groups, elapsed);
+        if (guarded.isEmpty()) {
+            return new Verdict(
+                    true,
+                    "waiting cannot help: each of its groups has halted on it, has no quorum, or"
+                            + " has fewer than three voters");
+        }
+        if (isClusterStopping(reports, groups)) {
+            return new Verdict(true, "all running voters are terminating");
+        }
+        boolean announced = phase == StopPhase.LEAVING;
+        phase =
+                obstacle(guarded, leaving.headSet(self)) == null
+                        ? StopPhase.LEAVING
+                        : StopPhase.WAITING;
+        String obstacle = obstacle(guarded, leaving);
+        if (obstacle != null) {
+            return new Verdict(false, obstacle);
+        }
+        return announced && elapsed.compareTo(MIN_WAIT) >= 0
+                ? new Verdict(true, "each of its groups keeps a healthy quorum without it")
+                : new Verdict(false, "it checks whether other nodes are terminating too");
+    }
+
+    /** Returns this node's groups, without those that no wait can keep available. */
+    private Map<String, GroupSafety> guardedGroups(
+            Map<String, NodeReport> reports, Map<String, GroupSafety> groups, Duration elapsed) {
+        Map<String, GroupSafety> guarded = new TreeMap<>();
+        Map<String, Duration> leaderless = new HashMap<>();
+        for (NodeReport.Replicas replicas : replicas(reports.get(self))) {
+            ReplicaState own = replicas.state();
+            if (own.halted() || !canSpareAVoter(own.members())) {
+                continue;
+            }
+            for (String name : replicas.groups()) {
+                Duration since = leaderlessSince.getOrDefault(name, elapsed);
+                if (own.leader() == null) {
+                    leaderless.put(name, since);
+                }
+                GroupSafety group = groups.get(name);
+                if (group != null
+                        && (own.leader() != null
+                                || elapsed.minus(since).compareTo(leaderlessLimit) < 0)) {
+                    guarded.put(name, group);
+                }
+            }
+        }
+        leaderlessSince = leaderless;
+        return guarded;
+    }
+
+    /** Counts joining learners, because a voter that has lost its disk returns as one. */
+    private static boolean canSpareAVoter(@Nullable Members members) {
+        if (members == null) {
+            return false;
+        }
+        Set<String> voters = new HashSet<>(members.voters());
+        voters.addAll(members.outgoing());
+        voters.addAll(members.joining());
+        return voters.size() >= 3;
+    }
+
+    /**
+     * Recognizes an uninstallation, after which no stopped node returns. It takes two full nodes,
+     * because a rolling update terminates one full node and the witness at the same time.
+     */
+    private boolean isClusterStopping(
+            Map<String, NodeReport> reports, Map<String, GroupSafety> groups) {
+        Set<String> running = new HashSet<>(reports.keySet());
+        Set<String> full = new HashSet<>(terminating);
+        for (NodeReport report : reports.values()) {
+            running.addAll(report.info().connectedPeers());
+            for (NodeReport.Replicas replicas : report.replicas()) {
+                Members members = replicas.state().members();
+                if (members != null) {
+                    members.witnesses().forEach(full::remove);
+                }
+            }
+        }
+        Set<String> voters = new HashSet<>();
+        groups.values().forEach(group -> voters.addAll(group.voters()));
+        running.retainAll(voters);
+        return full.size() >= 2 && terminating.containsAll(running);
+    }
+
+    /** Returns why this node cannot stop together with {@code others}, or null if it can. */
+    private @Nullable String obstacle(Map<String, GroupSafety> guarded, Set<String> others) {
+        Set<String> stopped = new HashSet<>(others);
+        stopped.add(self);
+        for (Map.Entry<String, GroupSafety> entry : guarded.entrySet()) {
+            GroupSafety group = entry.getValue();
+            if (group.needed().contains(self)) {
+                return "group " + entry.getKey() + " " + group.reason();
+            }
+            if (group.voters().contains(self) && !group.survivesWithout(stopped)) {
+                return "group "
+                        + entry.getKey()
+                        + " needs it while "
+                        + String.join(", ", others)
+                        + " stops first";
+            }
+        }
+        return null;
+    }
+
+    private static List<NodeReport.Replicas> replicas(@Nullable NodeReport report) {
+        return report == null ? List.of() : report.replicas();
+    }
+}
