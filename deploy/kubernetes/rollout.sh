@@ -22,8 +22,9 @@
 #   OrderedReady         OnDelete        Stops no pod                     Hangs likewise
 #   Parallel             RollingUpdate   Deletes kv-2, whatever the       Works
 #                                        disruption budget
-#   Parallel             OnDelete        Stops no pod                     Works; the chart uses this
+#   Parallel             OnDelete        Stops no pod                     Works; the chart's default
 # The feature gate MaxUnavailableStatefulSet changes the third case, but the chart does not rely on it.
+# The chart's rollingUpdate.enabled selects that case with a hook in which kv-2 waits, and needs no script.
 set -eu
 
 usage() {
@@ -87,7 +88,7 @@ $state
 END
     [ "$strategy" = OnDelete ] ||
         die "The update strategy is $strategy, so Kubernetes stops pods without these checks." \
-            "Change it to OnDelete; see deploy/README.md."
+            "Change it to OnDelete, unless the chart has rollingUpdate.enabled and needs no script; see deploy/README.md."
     pods=$(kubectl get pods -l "app.kubernetes.io/name=lockstep-$1" -o "jsonpath=$pod_fields") || return 1
 
     reason="the controller has not seen the latest change"

@@ -45,6 +45,9 @@
             "command and roll out.") . $.Release.Namespace $name) }}
     {{- end }}
   {{- end }}
+  {{- if and (include "lockstep.maxWaitSeconds" .) (include "lockstep.podsWithoutHook" .) }}
+    {{- include "lockstep.checkFirstRollingUpdate" . }}
+  {{- end }}
   {{- $directory := coalesce $env.LOCKSTEP_DATA $env.LOCKSTEP_STORAGE_DIRECTORY "/data/raft" | clean }}
   {{- if ne $directory "/data/raft" }}
     {{- fail (printf (cat "The nodes keep their data in %s, and would start empty in the chart's /data/raft."
@@ -61,7 +64,26 @@
 {{- end }}
 {{- end }}
 
-{{/* Nodes work together only if they are at most one step of the migration apart. An upgrade itself restarts no pod. */}}
+{{/*
+The pods that the first rolling update replaces have no hook yet, so none may be down. An update that has begun is not
+refused, because the next upgrade may be its correction.
+*/}}
+{{- define "lockstep.checkFirstRollingUpdate" }}
+{{- $name := include "lockstep.baseName" . }}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- if eq (dig "spec" "updateStrategy" "type" "" $set) "OnDelete" }}
+  {{- range include "lockstep.statefulSets" . | splitList " " }}
+    {{- with lookup "apps/v1" "StatefulSet" $.Release.Namespace . }}
+      {{- if lt (dig "status" "readyReplicas" 0 . | int) (int .spec.replicas) }}
+        {{- fail (printf (cat "A pod of %s is not ready, and the running pods do not wait for it yet, so a rolling update"
+              "could cost the quorum. Set rollingUpdate.enabled once all pods are ready.") .metadata.name) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Nodes work together only if they are at most one step of the migration apart. Pods may lag behind the template. */}}
 {{- define "lockstep.checkTlsStep" }}
 {{- $steps := dict "none" 0 "dial-plaintext" 1 "dial-tls" 2 "tls" 3 }}
 {{- $to := .Values.tls.migration | default (include "lockstep.tlsSecret" . | empty | ternary "none" "tls") }}
@@ -77,7 +99,7 @@
   {{- $from := .LOCKSTEP_TLS_MIGRATION | default (empty .LOCKSTEP_TLS_CERTIFICATE | ternary "none" "tls") }}
   {{- if not (has (sub (get $steps $to) (get $steps $from) | int) (list -1 0 1)) }}
     {{- fail (cat "Nodes with and without TLS refuse each other. Upgrade with tls.migration=dial-plaintext, then with"
-          "dial-tls, and then without it. Run deploy/kubernetes/rollout.sh after each upgrade. Or:"
+          "dial-tls, and then without it. Roll out each upgrade to all pods before the next. Or:"
           (include "lockstep.stopFirst" $)) }}
   {{- else if and (eq $from "tls") (eq $to "dial-tls") (not (has "tls" (default list $.Values.removedSecurity))) }}
     {{- fail "tls.migration opens the peer port to plaintext again. Remove it, or list tls in removedSecurity." }}

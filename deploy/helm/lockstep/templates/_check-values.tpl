@@ -75,7 +75,7 @@
 {{- $managed := print "^(node|cluster|peers|founders|witnesses|data|storagedirectory|backup(directory|interval|keep)"
       "|(transport)?plaintext|transportbindaddress|(redis)?tls(certificate|key|trusted)|tlsmigration|(redis|http)port"
       "|requirepass(file)?|admin(listen|advertise|token|tokenfile)"
-      (and (include "lockstep.shardsPort" .) "|clientserver(listen|advertise)") ")$" }}
+      (and (include "lockstep.shardsPort" .) "|clientserver(listen|advertise)") (empty $v.join | ternary "" "|join") ")$" }}
 {{- range include "lockstep.ownKeys" . | splitList "," }}
   {{- $key := regexReplaceAll "[._-]" (lower .) "" | trimPrefix "lockstep" }}
   {{- if regexMatch $managed $key }}

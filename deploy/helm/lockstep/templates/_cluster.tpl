@@ -72,7 +72,11 @@ matchLabels:
 {{- join "," $keys }}
 {{- end }}
 
-{{/* The next three are empty if the feature is off. With --reuse-values, shards may lack its defaults. */}}
+{{/* The next four are empty if the feature is off. With --reuse-values, a newer value may lack its defaults. */}}
+{{- define "lockstep.maxWaitSeconds" -}}
+{{ with .Values.rollingUpdate }}{{ if .enabled }}{{ default 900 .maxWaitSeconds | int }}{{ end }}{{ end }}
+{{- end }}
+
 {{- define "lockstep.shardsPort" -}}
 {{ with .Values.shards }}{{ if .enabled }}{{ default 7200 .port }}{{ end }}{{ end }}
 {{- end }}

@@ -12,6 +12,10 @@
 - name: LOCKSTEP_WITNESSES
   value: {{ include "lockstep.baseName" . }}-witness-0
 {{- end }}
+{{- if and $v.join (not .witness) }}
+- name: LOCKSTEP_JOIN # applies to the nodes that are not founders
+  value: "true"
+{{- end }}
 {{- if or .witness (eq $v.application "kv") }}
 - name: LOCKSTEP_FOUNDERS # stays the same when the cluster grows
   {{- /* The idle pods may never have run. A server that has peers and is no founder never bootstraps. */}}
@@ -27,7 +31,11 @@
 - name: LOCKSTEP_HTTP_PORT
   value: "{{ $v.admin.port }}"
 {{- else }}
-- name: RAFT_FOUNDERS # not a configuration key, so the loader would refuse it with the prefix LOCKSTEP_
+{{- if $v.join }}
+- name: LOCKSTEP_FOUNDERS # stays the same when the cluster grows
+  value: {{ include "lockstep.founders" . }}
+{{- end }}
+- name: RAFT_FOUNDERS # for the service's own code; a release before 0.10 refuses LOCKSTEP_FOUNDERS
   value: {{ include "lockstep.founders" . }}
 - name: LOCKSTEP_STORAGE_DIRECTORY
   value: /data/raft

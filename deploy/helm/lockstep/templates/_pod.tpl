@@ -1,7 +1,8 @@
 {{/* The spec of a node's pod. Takes the context that statefulsets.yaml builds. */}}
 {{- define "lockstep.pod" -}}
 {{- $v := .Values -}}
-terminationGracePeriodSeconds: {{ ternary 10 $v.terminationGracePeriodSeconds $v.restore.enabled }}
+{{- $grace := add $v.terminationGracePeriodSeconds (include "lockstep.maxWaitSeconds" . | default 0) -}}
+terminationGracePeriodSeconds: {{ ternary 10 $grace $v.restore.enabled }}
 automountServiceAccountToken: {{ not (empty .own.serviceAccountName) }}
 enableServiceLinks: false
 securityContext: {{- toYaml $v.podSecurityContext | nindent 2 }}
@@ -90,6 +91,11 @@ ports:
   - {name: shards, containerPort: {{ . }}}
   {{- end }}
   - {name: admin, containerPort: {{ .Values.admin.port }}}
+{{- with include "lockstep.maxWaitSeconds" . }}
+lifecycle:
+  preStop: # the node serves and votes until the quorum can spare it
+    httpGet: {path: "/pre-stop?timeoutSeconds={{ . }}", port: admin}
+{{- end }}
 startupProbe: # the port opens after log recovery; allow ten minutes
   httpGet: {path: /live, port: admin}
   periodSeconds: 2

@@ -1,0 +1,3 @@
+rollingUpdate: {enabled: true}
+join: true
+config: {autopilot.enabled: true}
