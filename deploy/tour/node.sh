@@ -119,7 +119,7 @@ metadata: {name: local, annotations: {storageclass.kubernetes.io/is-default-clas
 provisioner: kubernetes.io/no-provisioner
 volumeBindingMode: WaitForFirstConsumer
 END
-    for volume in v{1..60}; do
+    for volume in v{1..120}; do
         install -d -m 750 "volumes/$volume"
         cat <<END
 ---

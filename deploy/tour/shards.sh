@@ -3,23 +3,7 @@
 
 # Builds ShardedService.java into an image, and installs it on three pods.
 step_shards() {
-    local context=$STATE/sharded
-    [ -d examples/guide/target/lib ] || fail "build first: mvn -q -Dquick -DskipTests -pl examples/kv,examples/guide -am package"
-    mkdir -p "$context"
-    cp examples/guide/target/lib/{raft-shards,raft-rocksdb,rocksdbjni}-*.jar "$context"
-    "${JAVA_HOME:+$JAVA_HOME/bin/}javac" -cp "$context/*:examples/kv/target/lib/*" -d "$context" deploy/tour/ShardedService.java
-    cat >"$context/Dockerfile" <<END
-FROM base
-COPY --from=lockstep-kv:local /opt/kv /opt/kv
-COPY --from=lockstep-kv:local /opt/lockstep /opt/lockstep
-COPY --from=lockstep-kv:local /usr/local/bin /usr/local/bin
-COPY --chown=0:10001 . /opt/service
-ENTRYPOINT ["java", "-Dsun.net.inetaddr.ttl=1", "-cp", "/opt/service:/opt/service/*:/opt/kv/*:/opt/kv/lib/*", \
-    "ShardedService"]
-END
-    DOCKER_BUILDKIT=0 docker build -q -t sharded:local "$context"
-    docker save sharded:local | ctr -n k8s.io images import -
-
+    build_service sharded ShardedService /opt/lockstep /usr/local/bin
     uninstall
     helm install kv "$chart" -f deploy/tour/values.yaml --set application=custom,image.repository=sharded \
         --set shards.enabled=true,password.generate=false,backups.interval=20s >/dev/null
@@ -102,4 +86,11 @@ step_shards_shrink() {
     expect_shards_on kv-{0..2}
     lockstep status --wait
     check_writes 3
+}
+
+# Moves to rolling updates, and upgrades while a pod is down.
+step_shards_rolling() {
+    measure upgrade_and_wait 3 --set rollingUpdate.enabled=true
+    measure upgrade_while_a_pod_is_down 3 next
+    remove_release
 }

@@ -5,6 +5,7 @@ set -euo pipefail
 source deploy/tour/writer.sh
 source deploy/tour/secrets.sh
 source deploy/tour/shards.sh
+source deploy/tour/rolling.sh
 chart=deploy/helm/lockstep
 release=kv
 export POLL_SECONDS=1 ATTEMPTS=120
@@ -146,6 +147,24 @@ check_restored() {
     start_writer
     [ "$(limit=60 redis "$service" exists after-backup)" = 0 ] || fail "a write after the backup survived the restore"
     check_writes "$1"
+}
+
+# Builds one of the tour's services, with the tags local and next.
+# Arguments: REPOSITORY MAIN_CLASS [DIRECTORY_OF_THE_KV_IMAGE...]
+build_service() {
+    local context=$STATE/$1 directory
+    [ -d examples/guide/target/lib ] || fail "build first: mvn -q -Dquick -DskipTests -pl examples/kv,examples/guide -am package"
+    mkdir -p "$context"
+    cp examples/guide/target/lib/{raft-shards,raft-rocksdb,rocksdbjni}-*.jar "$context"
+    "${JAVA_HOME:+$JAVA_HOME/bin/}javac" -cp "$context/*:examples/kv/target/lib/*" -d "$context" deploy/tour/*.java
+    cat >"$context/Dockerfile" <<END
+FROM base
+$(for directory in /opt/kv "${@:3}"; do echo "COPY --from=lockstep-kv:local $directory $directory"; done)
+COPY --chown=0:10001 . /opt/service
+ENTRYPOINT ["java", "-Dsun.net.inetaddr.ttl=1", "-cp", "/opt/service:/opt/service/*:/opt/kv/*:/opt/kv/lib/*", "$2"]
+END
+    DOCKER_BUILDKIT=0 docker build -q -t "$1:local" -t "$1:next" "$context"
+    docker save "$1:local" "$1:next" | ctr -n k8s.io images import -
 }
 
 # Builds the KV server's Dockerfile, on a base made from the local JDK.
@@ -319,15 +338,20 @@ step_resync() {
     check_writes 3
 }
 
-# Installs the last release's chart and image, upgrades one after the other, rotates the secrets, and returns to the
-# old image.
-step_release() {
+# Installs the last release's chart and image.
+install_last_release() {
     local old=$STATE/last-release
     uninstall
     DOCKER_BUILDKIT=0 docker build -q --network host --build-arg BASE=base -t lockstep-kv:released "$old/examples/kv"
     docker save lockstep-kv:released | ctr -n k8s.io images import -
     helm install kv "$old/$chart" -f deploy/tour/values.yaml --set image.tag=released >/dev/null
     ready kv-{0..2}
+}
+
+# Installs the last release's chart and image, upgrades one after the other, rotates the secrets, and returns to the
+# old image.
+step_release() {
+    install_last_release
     start_writer
     helm upgrade kv $chart --reuse-values >/dev/null
     [[ $(roll_out) == All* ]] || fail "the new chart alone has changed the pods"
