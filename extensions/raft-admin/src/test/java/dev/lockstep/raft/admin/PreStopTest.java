@@ -165,6 +165,18 @@ class PreStopTest {
     }
 
     @Test
+    void nodeThatCommitsWithTheWitnessNamesTheMissingNode() throws Exception {
+        startCluster("a", "b", WITNESS);
+        stop("a");
+        awaitWrite("b");
+        Socket hook = send("b", WAIT);
+        awaitLog("b: waits before it stops", "waiting for a");
+
+        start("a");
+        assertThat(read(hook)).contains(" 200 ", "keeps a healthy quorum");
+    }
+
+    @Test
     void uninstallationDoesNotHang() throws Exception {
         startCluster("a", "b", "c");
         Socket first = send("a", WAIT);

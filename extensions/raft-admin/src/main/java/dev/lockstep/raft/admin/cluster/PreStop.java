@@ -4,10 +4,9 @@ import dev.lockstep.raft.node.EffectiveOptions;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.runtime.options.OptionText;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -37,7 +36,7 @@ public final class PreStop {
     private final RaftHost host;
     private final ClusterSurvey surveys;
     private final Executor executor;
-    private final Set<CompletableFuture<Outcome>> callers = new HashSet<>();
+    private final List<CompletableFuture<Outcome>> callers = new ArrayList<>();
 
     /** Not null while a survey is running or scheduled. */
     private @Nullable StopDecision decision;
@@ -77,7 +76,7 @@ public final class PreStop {
         caller.whenComplete(
                 (outcome, cancelled) -> {
                     timer.cancel(false);
-                    forget(caller);
+                    forgetEnded();
                 });
         if (decision == null) {
             LOG.info("{}: waits up to {} s until it is safe to stop", node(), timeout.toSeconds());
@@ -94,8 +93,8 @@ public final class PreStop {
         answer(CLOSING);
     }
 
-    private synchronized void forget(CompletableFuture<Outcome> caller) {
-        callers.remove(caller);
+    private synchronized void forgetEnded() {
+        callers.removeIf(CompletableFuture::isDone);
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // fails only once the endpoint has closed

@@ -160,7 +160,14 @@ final class StopDecision {
         for (Map.Entry<String, GroupSafety> entry : guarded.entrySet()) {
             GroupSafety group = entry.getValue();
             if (group.needed().contains(self)) {
-                return "group " + entry.getKey() + " " + group.reason();
+                Set<String> missing = new TreeSet<>(group.voters());
+                missing.removeAll(group.counted());
+                missing.remove(self);
+                return "group "
+                        + entry.getKey()
+                        + " "
+                        + group.reason()
+                        + (missing.isEmpty() ? "" : "; waiting for " + String.join(", ", missing));
             }
             if (group.voters().contains(self) && !group.survivesWithout(stopped)) {
                 return "group "

@@ -61,7 +61,7 @@ class StopDecisionTest {
         cluster("abdef", "abc", "def", "bde");
         terminate("af");
         assertThat(run(60)).containsExactly("f");
-        assertThat(reasons.get("a")).contains("group abc", "not counted: c");
+        assertThat(reasons.get("a")).contains("group abc", "waiting for c");
 
         running.add("c");
         assertThat(run(2)).containsExactly("a");
