@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Sourced by steps.sh: the steps with rollingUpdate.enabled and join. Each needs only the step image.
-# Nothing here runs rollout.sh or the lockstep command.
+# None runs rollout.sh, and only the restore needs the lockstep command.
 rolling=rollingUpdate.enabled=true,join=true,config.autopilot\\.enabled=true
 
 # Runs a function under the writer. Arguments: FUNCTION FULL_NODES_AFTERWARDS [ARGUMENT...]
@@ -183,4 +183,24 @@ step_rolling_mistakes() {
     kubectl delete pod kv-0 kv-1 kv-2 --timeout 30s
     ready kv-{0..2}
     measure delete_two_pods 3
+}
+
+add_backup_claim() {
+    local pod
+    kubectl delete statefulset kv --cascade=orphan >/dev/null
+    upgrade --set backups.enabled=true
+    for pod in kv-{0..2}; do kubectl delete pod "$pod" >/dev/null; done
+    kubectl rollout status statefulset/kv --timeout 3m >/dev/null
+    expect_on_all_pods '.spec.containers[0].volumeMounts[?(@.name=="backups")].mountPath' /backups
+}
+
+# Runs the procedures that delete the StatefulSet: adding the backup claim, and a restore.
+step_rolling_restore() {
+    install_rolling
+    measure add_backup_claim 3
+    start_writer
+    back_up 3
+    restore_release kv-restored
+    ready kv-{0..2}
+    check_restored 3
 }
