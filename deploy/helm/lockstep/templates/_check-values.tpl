@@ -78,7 +78,9 @@
       (and (include "lockstep.shardsPort" .) "|clientserver(listen|advertise)") (empty $v.join | ternary "" "|join") ")$" }}
 {{- range include "lockstep.ownKeys" . | splitList "," }}
   {{- $key := regexReplaceAll "[._-]" (lower .) "" | trimPrefix "lockstep" }}
-  {{- if regexMatch $managed $key }}
+  {{- if and (eq $key "join") (eq (get (default dict $v.config) . | toString) "true") }}
+    {{- /* Spring Boot services set this before the chart had the value join, and it says the same. */}}
+  {{- else if regexMatch $managed $key }}
     {{- fail (printf "config and env cannot set %s, which the chart derives from other values. See its README." .) }}
   {{- else if hasPrefix "admintls" $key }}
     {{- fail (printf "The chart does not support %s: its probes and advertised addresses use HTTP." .) }}

@@ -12,7 +12,7 @@
 - name: LOCKSTEP_WITNESSES
   value: {{ include "lockstep.baseName" . }}-witness-0
 {{- end }}
-{{- if and $v.join (not .witness) }}
+{{- if and $v.join (not .witness) (not (regexMatch "(?i)(^|,)(lockstep[._-])?join(,|$)" (include "lockstep.ownKeys" .))) }}
 - name: LOCKSTEP_JOIN # applies to the nodes that are not founders
   value: "true"
 {{- end }}

@@ -143,6 +143,19 @@ class PreStopTest {
     }
 
     @Test
+    void nodeThatHasLostItsVolumeDoesNotWait(@TempDir Path empty) throws Exception {
+        startCluster("a", "b", WITNESS);
+        stop("b");
+        awaitWrite("a");
+        directory = empty;
+        start("b");
+        SOON.until(() -> groups.get("b").status().fault() != null);
+
+        assertThat(get("b", "/pre-stop?timeoutSeconds=20"))
+                .contains(" 200 ", "waiting cannot help");
+    }
+
+    @Test
     void waitEndsWhenTheQuorumIsGoneAnyway() throws Exception {
         startCluster("a", "b", "c");
         stop("a");

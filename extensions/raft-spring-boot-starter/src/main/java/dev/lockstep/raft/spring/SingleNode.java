@@ -61,6 +61,10 @@ final class SingleNode {
             if (!settings.has("storage.directory")) {
                 loader.map(Map.of("storage.directory", directory));
             }
+            if (settings.has("founders")) { // earlier releases ignored the variable
+                LOG.warn("Ignoring lockstep.founders, because lockstep.peers is not set");
+                loader.map(Map.of("founders", ID));
+            }
             // The loader requires an address. NoNetwork does not use it.
             return loader.map(Map.of("node", ID, "peers", ID + "=127.0.0.1:1")).load();
         }

@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.env.SystemEnvironmentPropertySourceEnvironmentPostProcessor;
@@ -218,6 +218,13 @@ class EnvironmentSettingsTest {
     void localNodeIgnoresTheFoundersOfItsCluster(String key, String value) {
         override("cluster", "lockstep.founders", "n1,n2");
         override("profile", key, value);
+        assertThat(load().node().value()).isEqualTo("single-node");
+    }
+
+    @Test
+    void foundersWithoutPeersAreIgnored() {
+        environment.getPropertySources().remove("yaml");
+        override("profile", "lockstep.founders", "n1,n2");
         assertThat(load().node().value()).isEqualTo("single-node");
     }
 

@@ -1,11 +1,15 @@
 package dev.lockstep.raft.admin.cluster;
 
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.node.EffectiveOptions;
+import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.runtime.options.OptionText;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -110,8 +114,11 @@ public final class PreStop {
         }
         if (survey != null) {
             Duration elapsed = Duration.ofNanos(System.nanoTime() - beganNanos);
-            StopDecision.Verdict verdict =
-                    decision.next(survey.reports(), survey.groups(), elapsed);
+            Map<String, GroupSafety> groups = new HashMap<>(survey.groups());
+            host.groups().stream()
+                    .filter(PreStop::hasLostItsVote)
+                    .forEach(group -> groups.remove(group.id().value()));
+            StopDecision.Verdict verdict = decision.next(survey.reports(), groups, elapsed);
             if (verdict.stop()) {
                 LOG.info("{}: may stop: {}", node(), verdict.reason());
                 decision = null;
@@ -124,6 +131,11 @@ public final class PreStop {
             }
         }
         after(POLL_MILLIS).thenRunAsync(this::poll, executor);
+    }
+
+    private static boolean hasLostItsVote(RaftGroup group) {
+        Fault fault = group.status().fault();
+        return fault != null && fault.code() == Fault.Code.AMNESIA;
     }
 
     private synchronized void expire(CompletableFuture<Outcome> caller, Duration timeout) {

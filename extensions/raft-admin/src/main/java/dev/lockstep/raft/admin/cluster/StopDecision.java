@@ -72,7 +72,7 @@ final class StopDecision {
         if (guarded.isEmpty()) {
             return new Verdict(
                     true,
-                    "waiting cannot help: each of its groups has halted on it, has no quorum, or"
+                    "waiting cannot help: each of its groups has halted or lost its data on it, has no quorum, or"
                             + " has fewer than three voters");
         }
         if (isClusterStopping(reports, groups)) {
