@@ -321,7 +321,7 @@ class SetVotersSimulationTest {
     void simultaneousShrinksDoNotCombineTheirRemovals() {
         start(5, 1);
 
-        var calls = List.of(set("n1", "n1 n2 n3"), set("n1", "n1 n4 n5"));
+        var calls = List.of(set("n2", "n1 n2 n3"), set("n4", "n1 n4 n5"));
         pass(30_000);
 
         assertThat(calls).filteredOn(CompletableFuture::isCompletedExceptionally).hasSize(1);
