@@ -117,7 +117,7 @@ public final class PreStop {
             Map<String, GroupSafety> groups = new HashMap<>(survey.groups());
             host.groups().stream()
                     .filter(PreStop::hasLostItsVote)
-                    .forEach(group -> groups.remove(group.id().value()));
+                    .forEach(group -> groups.remove(group.id().name()));
             StopDecision.Verdict verdict = decision.next(survey.reports(), groups, elapsed);
             if (verdict.stop()) {
                 LOG.info("{}: may stop: {}", node(), verdict.reason());
