@@ -77,7 +77,7 @@ public final class Applier {
     private final ApplyLoad load;
     private final EventFeed events;
     private final EventCollector collector = new EventCollector();
-    private final LongCalls longCalls = new LongCalls();
+    private final LongCalls longCalls;
     private final Listener listener;
     private final Clock clock;
     private final RaftMetrics metrics;
@@ -163,6 +163,7 @@ public final class Applier {
         this.applyQueue = applyQueue;
         this.pacer = pacer;
         this.load = applyQueue.load();
+        this.longCalls = new LongCalls(load::advanced);
         this.events = events;
         events.skipTo(appliedIndex);
         this.listener = listener;

@@ -19,6 +19,7 @@ public final class LongCalls {
     /** The threads that are in a call. Guarded by {@code this}. */
     private final List<Thread> running = new ArrayList<>();
 
+    private final Runnable onRead;
     private volatile boolean isCancelled;
 
     /** A call to the state machine. */
@@ -26,7 +27,9 @@ public final class LongCalls {
         void run() throws IOException;
     }
 
-    LongCalls() {}
+    LongCalls(Runnable onRead) {
+        this.onRead = onRead;
+    }
 
     /** Runs a call, and throws if it was cancelled, because it may then have returned early. */
     void run(Call call) throws IOException {
@@ -53,12 +56,14 @@ public final class LongCalls {
             @Override
             public int read() throws IOException {
                 checkNotCancelled();
+                onRead.run();
                 return source.read();
             }
 
             @Override
             public int read(byte[] bytes, int offset, int length) throws IOException {
                 checkNotCancelled();
+                onRead.run();
                 return source.read(bytes, offset, length);
             }
 

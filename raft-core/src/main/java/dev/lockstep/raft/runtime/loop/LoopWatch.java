@@ -89,6 +89,10 @@ public final class LoopWatch {
         private void respond() {
             thread = Thread.currentThread();
             waits = false;
+            resume();
+        }
+
+        void resume() {
             if (reported) {
                 reported = false;
                 LOG.info(
@@ -141,6 +145,16 @@ public final class LoopWatch {
         long graceNanos = (TIMEOUTS_TO_START - 1) * timeoutNanos;
         probes.forEach(probe -> probe.send(checkedNanos + graceNanos)); // identifies their threads
         probes.forEach(probe -> scheduleCheck(probe.loop));
+    }
+
+    /** Restarts the wait of a loop whose running task has made progress. Thread-safe. */
+    public void progressed(EventLoop loop) {
+        for (Probe probe : probes) {
+            if (probe.loop == loop) {
+                probe.resume();
+                probe.sentNanos = clock.nanoTime();
+            }
+        }
     }
 
     public void close() {

@@ -49,6 +49,7 @@ public final class ApplyLoad {
 
     private volatile long commitNanos;
     private volatile boolean capturing;
+    private volatile boolean hasAdvanced;
 
     /** Time that other groups had the thread, and that is not yet charged to commands. */
     private long waitedNanos;
@@ -149,6 +150,21 @@ public final class ApplyLoad {
 
     public void reached(long entryIndex) {
         INDEX.lazySet(this, entryIndex);
+        advanced();
+    }
+
+    /** Records that an entry was applied, or that a restore has read more of its snapshot. */
+    public void advanced() {
+        if (!hasAdvanced) { // avoids a fence for each entry
+            hasAdvanced = true;
+        }
+    }
+
+    /** Returns whether the state machine has advanced since the last call. */
+    boolean takeAdvanced() {
+        boolean result = hasAdvanced;
+        hasAdvanced = false;
+        return result;
     }
 
     /** Returns the last index applied. The core learns it only at the end of a batch. */

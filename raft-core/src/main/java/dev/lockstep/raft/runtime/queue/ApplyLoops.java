@@ -154,7 +154,8 @@ public final class ApplyLoops {
         }
         for (Iterator<Slow> all = slow.iterator(); all.hasNext(); ) {
             Slow each = all.next();
-            each.passedChecks = each.queue.checkSlow() ? 0 : each.passedChecks + 1;
+            each.passedChecks =
+                    checkSlow(each.queue, each.queue.scheduler()) ? 0 : each.passedChecks + 1;
             if (each.passedChecks >= CHECKS_TO_RECOVER) {
                 all.remove();
                 spare.push(each.queue.scheduler());
@@ -163,7 +164,8 @@ public final class ApplyLoops {
         }
         for (ApplyScheduler scheduler : schedulers) {
             ApplyQueue queue = scheduler.running();
-            boolean blocksOthers = queue != null && queue.checkSlow() && scheduler.hasWaiting();
+            boolean blocksOthers =
+                    queue != null && checkSlow(queue, scheduler) && scheduler.hasWaiting();
             scheduler.blockedBy(blocksOthers ? queue : null);
             if (queue == null || !blocksOthers) {
                 continue;
@@ -180,6 +182,14 @@ public final class ApplyLoops {
                 }
             }
         }
+    }
+
+    /** Also tells the watch of progress, because one batch can outlast the stall timeout. */
+    private boolean checkSlow(ApplyQueue queue, ApplyScheduler scheduler) {
+        if (queue.load().takeAdvanced() && watch != null) {
+            watch.progressed(scheduler.loop());
+        }
+        return queue.checkSlow();
     }
 
     /** Returns a free loop, or null if no thread can be started. The next check retries. */

@@ -229,7 +229,7 @@ class DurableApplierTest {
                         new StreamStrategy(GROUP, snapshots, store),
                         durable,
                         new AppliedState(),
-                        new LongCalls());
+                        new LongCalls(() -> {}));
         assertThat(restorer.restore(meta)).isNull();
         assertThat(store.notes).containsOnlyKeys(DurableMachineState.POSITION_KEY);
         assertThat(PositionNote.decode(store.notes.firstEntry().getValue()).reached())

@@ -69,7 +69,7 @@ class SnapshotRestorerTest {
                                 new MemoryStrategy(GROUP, store, machine),
                                 null,
                                 new AppliedState(),
-                                new LongCalls())
+                                new LongCalls(() -> {}))
                         .restore(META);
         assertThat(store.setAside).as("the snapshot may be intact").isFalse();
         return fault;
@@ -106,7 +106,7 @@ class SnapshotRestorerTest {
                                                         GROUP, store, new Machine(false)),
                                                 null,
                                                 new AppliedState(),
-                                                new LongCalls())
+                                                new LongCalls(() -> {}))
                                         .restore(META))
                 .isInstanceOf(OutOfMemoryError.class);
         assertThat(store.setAside).isFalse();
