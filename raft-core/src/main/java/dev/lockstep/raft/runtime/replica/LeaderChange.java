@@ -36,6 +36,7 @@ final class LeaderChange {
             ReplicaId self,
             AnnouncedRole before,
             LeaderSilence silence,
+            long awakeNanos,
             Effect.RoleChanged next,
             long nowNanos) {
         this.context = context;
@@ -46,7 +47,7 @@ final class LeaderChange {
         ReplicaId leader = next.leader();
         boolean isNewTerm = next.term() > before.term();
         if (former != null && (isNewTerm || leader == null)) {
-            Line cause = cause(former, isNewTerm, silence);
+            Line cause = cause(former, isNewTerm, silence, awakeNanos);
             String loss =
                     former.equals(self)
                             ? "this host stopped leading"
@@ -65,7 +66,8 @@ final class LeaderChange {
         }
     }
 
-    private Line cause(ReplicaId former, boolean isNewTerm, LeaderSilence silence) {
+    private Line cause(
+            ReplicaId former, boolean isNewTerm, LeaderSilence silence, long awakeNanos) {
         long silentNanos = silence.nanos(nowNanos);
         boolean isConnected = context.coreLoop().peers().states().getOrDefault(former.node(), true);
         String cause = "an election has begun";
@@ -79,6 +81,8 @@ final class LeaderChange {
             cause = "this host is not a member";
         } else if (silence.farewell() == LeaderSilence.Farewell.RESIGNATION) {
             cause = "it stepped down";
+        } else if (nowNanos - silentNanos < awakeNanos) { // a quiescent leader sends nothing
+            cause = isConnected ? "it fell silent while the group was quiescent" : DISCONNECTED;
         } else if (2 * silentNanos >= context.options().electionTimeout().toNanos()) {
             String length = Phrases.duration(silentNanos / 1e6);
             return isConnected

@@ -213,6 +213,7 @@ final class ReplicaEffects implements Effect.Runner {
                         core.self(),
                         driver.announced(),
                         proposals.silence(),
+                        driver.quiescence().awakeNanos(),
                         effect,
                         drainNanos);
         driver.announced().changed(role, effect.term(), leader, drainNanos);

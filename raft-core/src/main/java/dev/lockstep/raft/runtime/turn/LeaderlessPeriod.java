@@ -73,7 +73,8 @@ public final class LeaderlessPeriod {
         boolean isLate = timeouts >= TIMEOUTS_TO_WARN_WITHOUT_CAUSE;
         if (fault != null || core.fault() != null) {
             if (fault != null && fault.code() == Fault.Code.FOUNDING_WAITS) {
-                warn(context, fault.toString(), ""); // every other fault is logged at once
+                // Every other fault is logged at once. The fault's text differs between groups.
+                warn(context, "the first start waits for " + core.bootstrapAwaits(), ". " + fault);
             }
         } else if (!expectsLeader(core, configuration)) {
             if (awaitedNanos != null
@@ -150,10 +151,21 @@ public final class LeaderlessPeriod {
                                 missing,
                                 voters(members).toList(),
                                 state),
-                consequence(nowNanos)
-                        + (haveStopped
+                consequence(nowNanos) + (haveStopped ? "" : remedy(context, missing)));
+    }
+
+    private static String remedy(GroupContext context, List<NodeId> missing) {
+        List<NodeId> connected = context.coreLoop().peers().connected();
+        List<NodeId> silent = missing.stream().filter(connected::contains).toList();
+        if (silent.isEmpty()) {
+            return ". Start those hosts, or repair the network to them";
+        }
+        return ". This host is connected to %s: check that the group is open there, and that nothing is stalled%s"
+                .formatted(
+                        silent,
+                        silent.equals(missing)
                                 ? ""
-                                : ". Start those hosts, or repair the network to them"));
+                                : ". Start the others, or repair the network to them");
     }
 
     private static boolean lacksMajority(List<ReplicaId> voters, List<NodeId> missing) {
@@ -166,7 +178,7 @@ public final class LeaderlessPeriod {
         warn(
                 context,
                 cause == null
-                        ? "no leader, although the voters respond. Check their logs and disks"
+                        ? "no leader, although the voters are connected. Check that they have the group open, and their logs and disks"
                         : "no leader: " + cause,
                 consequence(nowNanos));
     }

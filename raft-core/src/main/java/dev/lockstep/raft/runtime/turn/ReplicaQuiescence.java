@@ -27,6 +27,7 @@ public final class ReplicaQuiescence implements HostFailureDetector.QuiescentFol
     private final Connections connections;
 
     private boolean quiescent;
+    private long awakeNanos = Long.MIN_VALUE;
 
     /** Null unless the replica is a quiescent follower. */
     private HostFailureDetector.@Nullable Registration registration;
@@ -62,6 +63,7 @@ public final class ReplicaQuiescence implements HostFailureDetector.QuiescentFol
     public void update() {
         if (core.isQuiescent() != quiescent) {
             quiescent = !quiescent;
+            awakeNanos = quiescent ? Long.MAX_VALUE : driver.nowNanos();
             publisher.quiescenceChanged(quiescent);
             if (quiescent) {
                 connectionVersion = loop.peers().version();
@@ -77,6 +79,11 @@ public final class ReplicaQuiescence implements HostFailureDetector.QuiescentFol
             unregister();
             register();
         }
+    }
+
+    /** Returns when the replica last woke, or {@code Long.MAX_VALUE} while it is quiescent. */
+    public long awakeNanos() {
+        return awakeNanos;
     }
 
     /** Returns the leader's node, or null if it is this replica or unknown. */

@@ -6,6 +6,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.runtime.LoggedLines;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
@@ -17,9 +18,11 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads the log as an operator does. {@code monitoring.md} shows the same story. */
@@ -223,6 +226,93 @@ class HostLogTest {
                     .asString()
                     .startsWith("awaited on " + added)
                     .contains("is not a member");
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void realHostLogsItsStartOnce() {
+        try (RaftCluster cluster = RaftCluster.real(1)) {
+            cluster.open("g", Empty::new);
+            cluster.waitUntil("the start line", () -> !linesWith(" has started: ").isEmpty());
+            assertThat(linesWith(" has started: "))
+                    .singleElement()
+                    .asString()
+                    .matches("Lockstep .+, node n1, directory .+, address \\S+:\\d+");
+        }
+    }
+
+    private List<String> linesWith(String text) {
+        return log.messages().stream().filter(line -> line.contains(text)).toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, false"})
+    void quiescenceDoesNotCountAsSilence(boolean quiescent, boolean kills) {
+        try (RaftCluster cluster = RaftCluster.simulated(3, 1)) {
+            cluster.options(
+                    RaftOptions.defaults().with().sleepAfter(Duration.ofSeconds(10)).build());
+            ReplicatedGroup<Empty> group = cluster.open("g", Empty::new);
+            lead(cluster, group, "n1");
+            cluster.pass(Duration.ofMinutes(10));
+            if (!quiescent) {
+                cluster.join(group.onLeader().propose(Payload.EMPTY));
+                cluster.pass(SETTLE);
+            }
+            if (kills) {
+                cluster.kill("n1");
+            } else {
+                cluster.isolate("n1");
+            }
+            cluster.pass(Duration.ofSeconds(10));
+
+            String cause =
+                    quiescent
+                            ? "the connection to it was lost|it fell silent while .+ quiescent"
+                            : "it was silent for \\d+ ms|.+, after \\d+ ms of silence";
+            assertThat(linesWith("lost the leader n1"))
+                    .isNotEmpty()
+                    .allMatch(line -> line.matches(".+ because (" + cause + ")"));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    0 | connected to \\[n2, n3]: check that the group is open there[^.]+
+                    1 | connected to \\[n3]: [^.]+\\. Start the others, .+
+                    2 | ms\\. Start those hosts, or repair the network to them
+                    """)
+    void onlyHostsWithoutAConnectionAreToBeStarted(int killed, String remedy) {
+        try (RaftCluster cluster = RaftCluster.simulated(3, 1)) {
+            ReplicatedGroup<Empty> group = cluster.open("g", Empty::new);
+            lead(cluster, group, "n1");
+            List<String> others = List.of("n2", "n3");
+            others.subList(killed, 2).forEach(node -> group.on(node).close());
+            others.subList(0, killed).forEach(cluster::kill);
+            cluster.pass(Duration.ofMinutes(1));
+
+            assertThat(linesWith("no quorum")).singleElement().asString().matches(".+" + remedy);
+        }
+    }
+
+    @Test
+    void groupsThatWaitForTheSameHostShareALine() {
+        try (RaftCluster cluster = RaftCluster.simulated(3, 1)) {
+            for (int i = 0; i < 100; i++) {
+                cluster.host("n1").open("g" + i, new Empty());
+                cluster.host("n2").open("g" + i, new Empty());
+            }
+            cluster.host("n1")
+                    .open("other", List.of(NodeId.of("n1"), NodeId.of("n2")), new Empty());
+            cluster.pass(Duration.ofMinutes(1));
+
+            assertThat(linesWith("on n1: the first start waits for [n3]"))
+                    .hasSizeLessThan(20)
+                    .anyMatch(line -> line.contains("more groups"));
+            assertThat(linesWith("on n1: the first start waits for [n2]")).hasSize(1);
         }
     }
 
