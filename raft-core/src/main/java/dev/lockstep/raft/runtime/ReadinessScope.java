@@ -105,7 +105,8 @@ final class ReadinessScope {
         }
         boolean isPastStart =
                 startedAsMember || part.wasAddedToServingHost() || witnesses.isWitness();
-        if (!isPastStart || !part.isNew(group.context().clock().nanoTime())) {
+        boolean isUncontacted = view.lacksRecord() && view.configuration() == null;
+        if (!isPastStart || !part.isNew(group.context().clock().nanoTime(), isUncontacted)) {
             return false;
         }
         if (part.isVoter()) { // it has the log, and has yet to apply it or to be compared

@@ -276,6 +276,7 @@ public final class HistoryGuard {
         boolean isNew = !conflict.includes(from);
         List<NodeId> claimed = supersededMembers();
         conflict.heard(from, theirs);
+        nonMembers.heardRival(from.node(), env.now());
         if (decide(conflict)) {
             return true;
         }

@@ -23,7 +23,7 @@ final class ChangePlan {
     private final List<ReplicaId> voters;
     private final List<ReplicaId> learners;
     private final List<ReplicaId> joining;
-    private boolean lacksNewcomer;
+    private @Nullable NodeId lacking;
 
     /**
      * Creates a plan with no steps applied.
@@ -65,9 +65,9 @@ final class ChangePlan {
         return WitnessBound.refusal(voters, joining);
     }
 
-    /** Returns whether the change was refused because a joining node has not been heard from. */
-    boolean lacksNewcomer() {
-        return lacksNewcomer;
+    /** Returns the joining node for whose missing replica the change was refused, or null. */
+    @Nullable NodeId lacking() {
+        return lacking;
     }
 
     /**
@@ -177,7 +177,7 @@ final class ChangePlan {
     private @Nullable String join(NodeId node, boolean asVoter, boolean asWitness) {
         ReplicaId newcomer = outsiders.apply(node);
         if (newcomer == null) {
-            lacksNewcomer = true;
+            lacking = node;
             return "no new replica on "
                     + node
                     + " has contacted the leader: its host must be running and have this group"

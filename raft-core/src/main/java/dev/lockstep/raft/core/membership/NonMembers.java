@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 public final class NonMembers {
     private Map<NodeId, Heard> heard = Collections.emptyMap();
 
+    /** When each node last reported another history of the group. */
+    private Map<NodeId, Long> rivals = Collections.emptyMap();
+
     private record Heard(ReplicaId replica, long heardNanos) {}
 
     public void heard(ReplicaId replica, long nowNanos) {
@@ -22,6 +25,19 @@ public final class NonMembers {
             heard = new TreeMap<>(); // allocated on use, to keep idle groups small
         }
         heard.put(replica.node(), new Heard(replica, nowNanos));
+    }
+
+    public void heardRival(NodeId node, long nowNanos) {
+        if (rivals.isEmpty()) {
+            rivals = new TreeMap<>();
+        }
+        rivals.put(node, nowNanos);
+    }
+
+    /** Returns, once per report, whether the node has reported another history since that time. */
+    boolean takeRival(NodeId node, long sinceNanos) {
+        Long heardNanos = rivals.remove(node);
+        return heardNanos != null && heardNanos >= sinceNanos;
     }
 
     /**

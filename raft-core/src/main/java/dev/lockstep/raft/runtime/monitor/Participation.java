@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.monitor;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.peer.PeerRequest.NodeRole;
+import dev.lockstep.raft.spi.Clock;
 
 /**
  * Records whether a group relies on the local replica. An empty replica cannot tell from its own
@@ -44,6 +45,8 @@ public final class Participation {
     private volatile boolean voter;
     private volatile boolean addedToServingHost;
     private volatile long presumedNewUntilNanos = Long.MIN_VALUE;
+    private volatile long waitsFromNanos = Long.MAX_VALUE;
+    private volatile Runnable onFirstContact = () -> {};
 
     public OriginState origin() {
         return origin;
@@ -62,11 +65,17 @@ public final class Participation {
         return addedToServingHost;
     }
 
-    /** Returns whether the replica is new, or is taken for new while the leader is being asked. */
-    public boolean isNew(long nowNanos) {
+    /**
+     * Returns whether the replica is new, or is presumed new.
+     *
+     * @param isUncontacted whether it is empty, and no host has told it of the group
+     */
+    public boolean isNew(long nowNanos, boolean isUncontacted) {
         OriginState known = origin;
         return known == OriginState.NEW
-                || (known == OriginState.UNKNOWN && nowNanos < presumedNewUntilNanos);
+                || (known == OriginState.UNKNOWN
+                        && (nowNanos < presumedNewUntilNanos
+                                || (isUncontacted && nowNanos >= waitsFromNanos)));
     }
 
     public void addedToServingHost() {
@@ -75,6 +84,20 @@ public final class Participation {
 
     public void presumeNewUntil(long nanos) {
         presumedNewUntilNanos = nanos;
+    }
+
+    /**
+     * Presumes the replica new until its group contacts it, as it would a lost voter, and for a
+     * grace period after that. A host that is starting first waits that long for the contact.
+     */
+    public void waitsToBeAdded(Clock clock, long graceNanos) {
+        onFirstContact =
+                () -> {
+                    if (isNew(clock.nanoTime(), true)) {
+                        presumeNewUntil(clock.nanoTime() + graceNanos);
+                    }
+                };
+        waitsFromNanos = addedToServingHost ? Long.MIN_VALUE : clock.nanoTime() + graceNanos;
     }
 
     /**
@@ -92,6 +115,10 @@ public final class Participation {
     }
 
     synchronized void configured(Membership members, ReplicaId self, boolean isFromDisk) {
+        if (!isFromDisk) {
+            onFirstContact.run();
+        }
+        onFirstContact = () -> {};
         member = members.contains(self) && !members.joining().contains(self);
         voter = members.isVoter(self);
         if (isFromDisk && member) {

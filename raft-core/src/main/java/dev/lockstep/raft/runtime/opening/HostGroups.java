@@ -217,6 +217,10 @@ public final class HostGroups {
     public GroupHandle openWithoutBootstrap(GroupId group, StateMachine machine) {
         GroupHandle handle = start(group, otherPeers(), FounderSource.CONFIGURED, machine, false);
         newGroups.countAsReference(handle); // like every group without its own initial voters
+        long nanos = handle.context().options().electionTimeout().toNanos();
+        handle.view()
+                .participation()
+                .waitsToBeAdded(handle.context().clock(), PRESUMED_NEW_ELECTION_TIMEOUTS * nanos);
         return handle;
     }
 

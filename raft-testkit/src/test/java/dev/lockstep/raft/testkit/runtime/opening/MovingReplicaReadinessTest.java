@@ -1,6 +1,7 @@
 package dev.lockstep.raft.testkit.runtime.opening;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.MembershipChange;
@@ -40,7 +41,7 @@ class MovingReplicaReadinessTest {
 
     @BeforeEach
     void bootstrap() throws IOException {
-        world = new SimulatedWorld(ALL, 1);
+        world = new SimulatedWorld(nodes(1, 2, 3, 4, 5, 6), 1);
         for (int node = 1; node <= 5; node++) {
             start(node);
         }
@@ -113,6 +114,86 @@ class MovingReplicaReadinessTest {
         world.kill(id(5), hosts.remove(5));
         open(4, "elsewhere", nodes(5));
         await(() -> !isReady(4));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void replicaThatWaitsToBeAddedDoesNotCount(boolean restarts) throws IOException {
+        ALL.forEach(node -> world.cut(node, id(6))); // hosts that share no group do not connect
+        startAlone(6);
+        if (restarts) {
+            world.kill(id(6), hosts.remove(6));
+            hosts.put(6, startListingItself(6));
+            open(6, "own", nodes(6));
+        }
+        openWithoutBootstrap(6, "g");
+        if (restarts) {
+            await(() -> isReady(6));
+        }
+        assertReadiness(6, true);
+        ALL.forEach(node -> world.heal(node, id(6)));
+        var unused = g(1).changeMembers(MembershipChange.builder().addVoter("n6").build());
+        await(() -> !isReady(6) || g(6).hasBeenReady());
+        assertReadiness(6, true);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void lostVoterCountsAlthoughItIsOpenedWithoutBootstrap(boolean hasLeader) throws IOException {
+        startAlone(6);
+        openWithoutBootstrap(6, "g");
+        change(g(1), MembershipChange.builder().addVoter("n6"));
+        world.join(g(1).awaitVoter(id(6)));
+        g(6).close();
+        world.join(hosts.get(6).removeThoughMember("g"));
+        if (!hasLeader) {
+            world.kill(id(1), hosts.remove(1));
+            world.pass(LONG);
+        }
+        openWithoutBootstrap(6, "g");
+        await(() -> !isReady(6));
+        assertReadiness(6, false);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void hostWithItsOwnGroupOfTheSameNameIsRefusedAtOnce(boolean hasWrites) throws IOException {
+        world.checkApart(nodes(6));
+        startAlone(6);
+        ALL.forEach(node -> world.cut(node, id(6)));
+        world.pass(LONG);
+        open(6, "g", nodes(6));
+        await(g(6)::hasBeenReady);
+        if (hasWrites) {
+            world.join(g(6).propose(Payload.of(1)));
+        }
+        ALL.forEach(node -> world.heal(node, id(6)));
+        world.pass(LONG);
+        for (int node = 1; node <= 3; node++) { // on the leader and on its followers
+            var added = g(node).changeMembers(MembershipChange.builder().addVoter("n6").build());
+            assertThat(world.waitUntil(added::isDone, Duration.ofSeconds(3))).isTrue();
+            assertThatThrownBy(added::join)
+                    .hasMessageContaining("n6 has another group of the same name");
+        }
+        g(6).close();
+        world.join(hosts.get(6).removeThoughMember("g"));
+        assertThatThrownBy(() -> change(g(1), MembershipChange.builder().addVoter("n6")))
+                .hasMessageContaining("no new replica on n6");
+    }
+
+    private void startAlone(int node) throws IOException {
+        hosts.put(node, startListingItself(node));
+        open(node, "own", nodes(node));
+        await(() -> isReady(node));
+    }
+
+    private RaftHost startListingItself(int node) throws IOException {
+        return world.start(id(node), nodes(node), RaftOptions.defaults(), new RaftListener() {});
+    }
+
+    private void openWithoutBootstrap(int node, String group) {
+        RaftHost host = hosts.get(node);
+        world.open(host, group, new Sum(), sum -> host.openWithoutBootstrap(group, sum));
     }
 
     /** The initial voters omit n4, so its empty replica cannot tell that it replaces a voter. */
