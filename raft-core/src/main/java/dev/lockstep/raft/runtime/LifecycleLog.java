@@ -49,13 +49,14 @@ public final class LifecycleLog {
     }
 
     private static String address(HostIdentity self, Peers peers) {
-        PeerAddress address = null;
+        PeerAddress address;
         try {
             address = peers.resolver().resolve(self.node());
         } catch (IOException | RuntimeException e) {
             LOG.debug("This host's address is unknown", e);
+            return "unknown";
         }
-        return address == null ? "unknown" : address.toString().split("=", 2)[1];
+        return address == null ? "none" : address.toString().split("=", 2)[1];
     }
 
     private static String location(LogStore store) {

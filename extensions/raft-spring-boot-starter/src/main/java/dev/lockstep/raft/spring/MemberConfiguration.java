@@ -77,7 +77,9 @@ final class MemberConfiguration implements DisposableBean {
             throws IOException {
         Map<String, StateMachine> machines = StateMachineProxies.resolve(beans);
         RaftHost.Builder builder =
-                config.hostBuilder().sharedMembership(true).join(join && !withoutFounders);
+                SingleNode.hostBuilder(config)
+                        .sharedMembership(true)
+                        .join(join && !withoutFounders);
         Optional<MicrometerMetrics> metrics =
                 Optional.ofNullable(registries.getIfUnique())
                         .map(
@@ -86,7 +88,7 @@ final class MemberConfiguration implements DisposableBean {
                                                 .build());
         metrics.ifPresent(builder::metrics);
         customizers.forEach(customizer -> customizer.customize(builder));
-        RaftHost host = SingleNode.start(config, builder);
+        RaftHost host = SingleNode.start(config, builder, temporary);
         try {
             metrics.ifPresent(meters -> meters.bind(host));
             machines.forEach(withoutFounders ? host::join : host::open);

@@ -65,7 +65,7 @@ final class SingleNode {
                 LOG.warn("Ignoring lockstep.founders, because lockstep.peers is not set");
                 loader.map(Map.of("founders", ID));
             }
-            // The loader requires an address. NoNetwork does not use it.
+            // The loader requires an address. The host does not get it.
             return loader.map(Map.of("node", ID, "peers", ID + "=127.0.0.1:1")).load();
         }
         rejectEmpty(settings, "peers");
@@ -135,14 +135,22 @@ final class SingleNode {
         }
     }
 
+    /** Returns the host's builder. A single node has no address. */
+    static RaftHost.Builder hostBuilder(HostConfig config) {
+        RaftHost.Builder builder = config.hostBuilder();
+        return config.node().value().equals(ID) ? builder.peers(node -> null, ID) : builder;
+    }
+
     /** Starts the host, without a network if it is a single node. */
-    static RaftHost start(HostConfig config, RaftHost.Builder builder) throws IOException {
+    static RaftHost start(HostConfig config, RaftHost.Builder builder, boolean temporary)
+            throws IOException {
         Path directory = config.directory().toAbsolutePath();
         if (config.node().value().equals(ID)) {
             builder.transport(new NoNetwork());
             LOG.warn(
-                    "lockstep.peers is not set: running as a single local node with its data in {}."
+                    "{}: running as a single local node with its data in {}."
                             + " Locks and elections do not exclude other instances of this application.",
+                    temporary ? "lockstep.temporary is true" : "lockstep.peers is not set",
                     directory);
         }
         try {
