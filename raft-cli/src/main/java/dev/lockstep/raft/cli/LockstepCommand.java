@@ -14,6 +14,7 @@ import dev.lockstep.raft.cli.console.Output;
 import dev.lockstep.raft.cli.remote.Cluster;
 import dev.lockstep.raft.cli.remote.Connection;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.node.RaftHost;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,12 +22,12 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.AutoComplete;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ScopeType;
+import picocli.CommandLine;
 
 /** The top-level command, with the subcommands that need one request per group or node. */
 @Command(
@@ -195,6 +196,16 @@ final class LockstepCommand {
                     own.text(group + ": " + replica + " has a snapshot at index " + result.index());
                     return result;
                 });
+    }
+
+    @Command(name = "version", description = "Prints the version of this command.")
+    void printVersion() {
+        output.text(versionLine());
+        output.json(Map.of("version", RaftHost.libraryVersion()));
+    }
+
+    static String versionLine() {
+        return "lockstep " + RaftHost.libraryVersion();
     }
 
     @Command(

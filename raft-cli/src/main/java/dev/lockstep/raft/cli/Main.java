@@ -12,7 +12,6 @@ import dev.lockstep.raft.cli.remote.Connection;
 import dev.lockstep.raft.cli.shards.ShardsCommand;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
-import dev.lockstep.raft.node.RaftHost;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -27,11 +26,12 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.TypeConversionException;
 import picocli.CommandLine.UnmatchedArgumentException;
+import picocli.CommandLine;
 
 /** The entry point of the {@code lockstep} command. */
 public final class Main {
@@ -159,7 +159,19 @@ public final class Main {
             subcommands.keySet().retainAll(List.of(words[0]));
         }
         subcommands.forEach((name, subcommand) -> line.addSubcommand(name, subcommand.get()));
+        line.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, Main::commandList);
         return line;
+    }
+
+    /** Lists status first. By default, the commands that are methods would precede it. */
+    private static String commandList(CommandLine.Help help) {
+        Map<String, CommandLine.Help> ordered = new LinkedHashMap<>();
+        CommandLine.Help status = help.subcommands().get("status");
+        if (status != null) {
+            ordered.put("status", status);
+        }
+        ordered.putAll(help.subcommands());
+        return help.commandList(ordered);
     }
 
     private static CommandLine storage() {
@@ -204,7 +216,7 @@ public final class Main {
             codes.put(Integer.toString(exit.code), exit.meaning);
         }
         line.getCommandSpec()
-                .version("lockstep " + RaftHost.libraryVersion())
+                .version(LockstepCommand.versionLine())
                 .usageMessage()
                 .exitCodeList(codes);
         return line;
