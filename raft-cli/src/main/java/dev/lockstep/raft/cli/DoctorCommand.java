@@ -59,7 +59,7 @@ final class DoctorCommand implements Callable<Integer> {
             }
         }
         FindingsReport report =
-                new FindingsReport(
+                FindingsReport.unfolded(
                         all.findings().stream()
                                 .filter(each -> !skipped.contains(each.check()))
                                 .toList());
@@ -69,6 +69,6 @@ final class DoctorCommand implements Callable<Integer> {
             report.printPassed(output);
         }
         output.text("Cluster " + all.cluster() + ": " + report.summary() + ".");
-        return report.alarms().isEmpty() ? Exit.OK.code : Exit.CHECK_FAILED.code;
+        return report.causes().isEmpty() ? Exit.OK.code : Exit.CHECK_FAILED.code;
     }
 }

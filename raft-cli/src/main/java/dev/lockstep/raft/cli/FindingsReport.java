@@ -1,5 +1,6 @@
 package dev.lockstep.raft.cli;
 
+import dev.lockstep.raft.admin.api.Cause;
 import dev.lockstep.raft.admin.api.ClusterInfo;
 import dev.lockstep.raft.admin.api.ClusterNode;
 import dev.lockstep.raft.admin.api.Diagnosis;
@@ -14,9 +15,31 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** The cluster's findings, as {@code status} and {@code doctor} print them. */
-record FindingsReport(List<Finding> findings) {
+/**
+ * The cluster's findings, as {@code status} and {@code doctor} print them.
+ *
+ * @param causes the warnings and critical findings to print, worst first
+ */
+record FindingsReport(List<Finding> findings, List<Cause> causes) {
+    /** The end of a remedy from a node before 0.10. */
+    private static final String SEE_STATUS = " 'lockstep status' shows the effect on the quorum.";
+
+    /** Lists every finding by itself. */
+    static FindingsReport unfolded(List<Finding> findings) {
+        return new FindingsReport(
+                findings,
+                Stream.of(Finding.CRITICAL, Finding.WARNING)
+                        .flatMap(
+                                severity ->
+                                        findings.stream()
+                                                .filter(each -> each.severity().equals(severity)))
+                        .map(each -> new Cause(each, List.of()))
+                        .toList());
+    }
+
     /** Returns whether a node runs a release whose doctor reports faults too. */
     static boolean hasFindings(ClusterNode node) {
         NodeInfo info = node.info();
@@ -54,11 +77,9 @@ record FindingsReport(List<Finding> findings) {
         return findings.stream().filter(each -> each.severity().equals(severity)).toList();
     }
 
-    /** Returns the critical findings, and then the warnings. */
-    List<Finding> alarms() {
-        List<Finding> alarms = new ArrayList<>(having(Finding.CRITICAL));
-        alarms.addAll(having(Finding.WARNING));
-        return alarms;
+    int countCauses(String severity) {
+        return (int)
+                causes.stream().filter(each -> each.finding().severity().equals(severity)).count();
     }
 
     /**
@@ -67,9 +88,17 @@ record FindingsReport(List<Finding> findings) {
      * @param maxNames the most checks to name in one line; more are only counted
      */
     void print(Output output, int maxNames) {
-        for (Finding alarm : alarms()) {
+        for (Cause cause : causes) {
+            Finding alarm = cause.finding();
             output.text(line(alarm.severity(), alarm.check(), alarm));
-            output.text("  Remedy: " + alarm.remedy());
+            output.text("  Remedy: " + String.valueOf(alarm.remedy()).replace(SEE_STATUS, ""));
+            if (!cause.consequences().isEmpty()) {
+                output.text(
+                        "  Consequences: "
+                                + cause.consequences().stream()
+                                        .map(FindingsReport::describe)
+                                        .collect(Collectors.joining("; ")));
+            }
         }
         // One line for each reason, because a missing node affects most checks.
         Map<Finding, List<String>> checks = new LinkedHashMap<>();
@@ -95,8 +124,8 @@ record FindingsReport(List<Finding> findings) {
 
     /** Returns, for example, "1 critical finding, 2 warnings, 1 check incomplete". */
     String summary() {
-        int critical = having(Finding.CRITICAL).size();
-        int warnings = having(Finding.WARNING).size();
+        int critical = countCauses(Finding.CRITICAL);
+        int warnings = countCauses(Finding.WARNING);
         long incomplete =
                 having(Finding.NOT_CHECKED).stream().map(Finding::check).distinct().count();
         List<String> parts = new ArrayList<>();
@@ -113,11 +142,11 @@ record FindingsReport(List<Finding> findings) {
     }
 
     private static String line(String severity, String checks, Finding finding) {
-        return severity
-                + " ["
-                + checks
-                + "] "
-                + (finding.nodes().isEmpty() ? "" : String.join(", ", finding.nodes()) + ": ")
+        return severity + " [" + checks + "] " + describe(finding);
+    }
+
+    private static String describe(Finding finding) {
+        return (finding.nodes().isEmpty() ? "" : String.join(", ", finding.nodes()) + ": ")
                 + finding.message();
     }
 }

@@ -3,10 +3,14 @@ package dev.lockstep.raft.cli;
 import dev.lockstep.raft.admin.api.ClusterInfo;
 import dev.lockstep.raft.admin.api.ClusterNode;
 import dev.lockstep.raft.admin.api.FaultInfo;
+import dev.lockstep.raft.admin.api.Finding;
 import dev.lockstep.raft.admin.api.GroupInfo;
 import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.MemoryInfo;
 import dev.lockstep.raft.admin.api.NodeInfo;
+import dev.lockstep.raft.admin.api.Outage;
+import dev.lockstep.raft.admin.cluster.OutageAnalysis;
+import dev.lockstep.raft.admin.doctor.Causes;
 import dev.lockstep.raft.cli.console.CommandException;
 import dev.lockstep.raft.cli.console.Exit;
 import dev.lockstep.raft.cli.console.Output;
@@ -129,7 +133,8 @@ final class StatusCommand implements Callable<Integer> {
             return null;
         }
         try {
-            return new FindingsReport(FindingsReport.ask(cluster, status).findings());
+            List<Finding> findings = FindingsReport.ask(cluster, status).findings();
+            return new FindingsReport(findings, Causes.of(status, findings));
         } catch (CommandException e) {
             output.warn("the checks could not run: " + CommandException.describe(e));
             return null;
@@ -205,7 +210,7 @@ final class StatusCommand implements Callable<Integer> {
     private static String state(ClusterNode node) {
         NodeInfo info = node.info();
         if (info == null) {
-            return node.state().equals("DOWN") ? "down" : "not reporting";
+            return node.state().equals("DOWN") ? "down or cut off" : "not reporting";
         }
         return info.live() && info.ready() && info.groups() >= node.voterIn() + node.learnerIn()
                 ? (node.error() == null && !info.disk().equals("AT_BOUND") ? "ready" : "degraded")
@@ -213,10 +218,20 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     private void print(ClusterInfo status, @Nullable FindingsReport report) {
+        Outage outage = OutageAnalysis.of(status);
+        if (outage != null) {
+            output.text(outage.headline());
+            output.text(outage.advice());
+            output.text("");
+        }
         StatusHeadline.lines(status, report, healthProblems(status).size()).forEach(output::text);
         ZoneSummary.lines(status.zones()).forEach(output::text);
         output.text("");
         boolean single = status.groups() == 1;
+        boolean hasLeader =
+                status.nodes().stream()
+                        .map(ClusterNode::info)
+                        .anyMatch(info -> info != null && info.leading() > 0);
         boolean zoned = status.zones() != null;
         output.table(
                 withZone(
@@ -238,7 +253,7 @@ final class StatusCommand implements Callable<Integer> {
                                         withZone(
                                                 zoned,
                                                 Objects.requireNonNullElse(node.zone(), "-"),
-                                                row(node, single)))
+                                                row(node, single, hasLeader)))
                         .toList());
         for (ClusterNode node : status.nodes()) {
             NodeInfo info = node.info();
@@ -259,7 +274,7 @@ final class StatusCommand implements Callable<Integer> {
         return zoned ? Stream.concat(cells.stream(), Stream.of(zone)).toList() : cells;
     }
 
-    private static List<Object> row(ClusterNode node, boolean single) {
+    private static List<Object> row(ClusterNode node, boolean single, boolean hasLeader) {
         NodeInfo info = node.info();
         GroupInfo replica = info == null ? null : info.onlyGroup();
         String leading = info == null ? "-" : Integer.toString(info.leading());
@@ -269,7 +284,8 @@ final class StatusCommand implements Callable<Integer> {
                 state(node) + (info != null && info.draining() ? ", drained" : ""),
                 single ? role(node, replica) : leading,
                 single ? term : Integer.toString(node.voterIn() + node.learnerIn()),
-                node.lagEntries(),
+                // Only a leader measures lag, and only of a node that it reaches.
+                hasLeader && !node.state().equals("DOWN") ? Long.toString(node.lagEntries()) : "-",
                 node.safeToStop() ? "yes" : "no",
                 Objects.requireNonNullElse(node.endpoint(), "-"),
                 memory(info == null ? null : info.memory()),

@@ -7,7 +7,7 @@ import dev.lockstep.raft.cli.console.Output;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The first two lines of {@code status}: the cluster's condition, and the failures it survives. */
+/** The summary in {@code status}: the cluster's condition, and the failures it survives. */
 final class StatusHeadline {
     private StatusHeadline() {}
 
@@ -18,7 +18,7 @@ final class StatusHeadline {
      */
     static List<String> lines(ClusterInfo status, @Nullable FindingsReport report, int problems) {
         boolean isCritical = report != null && !report.having(Finding.CRITICAL).isEmpty();
-        int warnings = report == null ? 0 : report.having(Finding.WARNING).size();
+        int warnings = report == null ? 0 : report.countCauses(Finding.WARNING);
         List<String> unasked = unasked(status);
         String condition = "degraded";
         String margin =

@@ -113,6 +113,20 @@ class DoctorCommandTest {
                                         "not checked " + perHost + " n3"));
         assertThat(run("doctor --json").fails(1, "").json().getAsJsonArray("findings").toString())
                 .contains("NOT_CHECKED", "WARNING");
+
+        hosts.remove("n2").close(Duration.ofSeconds(5));
+        SOON.untilAsserted(
+                () ->
+                        assertThat(run("status").fails(1, "n2 is down").out())
+                                .startsWith(
+                                        "n2 and n3 are down or cut off from n1. Groups even and odd cannot serve without them.")
+                                .contains(
+                                        "Start n2 to restore service.",
+                                        "2 critical findings",
+                                        "16 checks")
+                                .containsOnlyOnce("CRITICAL [nodes] n2")
+                                .containsPattern("n3 +down or cut off +- +1 +- ")
+                                .doesNotContain("CRITICAL [ready]", "lockstep status"));
     }
 
     private Run run(String words) {

@@ -158,6 +158,36 @@ class DashboardBrowserTest {
         sees("#connection a", nodes.keySet().iterator().next());
     }
 
+    @Test
+    void headlineNamesTwoDeadNodesAndTheirConsequencesAreFolded() throws IOException {
+        tab.open(nodes.get("n1").admin().url() + "/");
+        sees("#verdict", "tolerates 1 node failure");
+        nodes.remove("n3").kill();
+        sees("#verdict strong", "n3 is down or cut off from n1. Group orders still serves.");
+
+        nodes.remove("n2").kill();
+        sees(
+                "#verdict strong",
+                "n2 and n3 are down or cut off from n1. Group orders cannot serve without them.");
+        sees(
+                "#verdict",
+                "Start one of them to restore service.",
+                "2 critical findings",
+                "16 checks could not run");
+        sees("#nodes", "n2\tDown or cut off\t–\t–\t–\t–\t");
+        assertThat(tab.text("#findings"))
+                .containsOnlyOnce("nodes on n2")
+                .containsOnlyOnce("nodes on n3")
+                .doesNotContain("no leader");
+
+        tab.click("#findings summary");
+        sees("#findings", "knows no leader");
+        editCluster("cluster.cluster = 'refreshed';");
+        sees("#cluster", "refreshed");
+        assertThat(tab.text("#findings details[open]")).contains("knows no leader");
+        assertThat(tab.overflows()).isEmpty();
+    }
+
     private void showsTheFindingsOfAllNodes() throws IOException {
         editCluster(
                 """
@@ -232,6 +262,7 @@ class DashboardBrowserTest {
                     const edit = JSON.stringify(findings ?? null);
                     cluster.nodes.forEach(({ info }) => info?.ready && (info.ready = edit));
                   } else if (url.startsWith('v1/doctor')) {
+                    if (window.editedFindings) delete cluster.causes;
                     cluster.findings = window.editedFindings ?? cluster.findings;
                   }
                   return JSON.stringify(cluster).replace(/\\bn[123]\\b/g, '$&%s')

@@ -3,6 +3,8 @@ package dev.lockstep.raft.admin.cluster;
 import dev.lockstep.raft.admin.api.ClusterInfo;
 import dev.lockstep.raft.admin.api.ClusterNode;
 import dev.lockstep.raft.admin.api.Election;
+import dev.lockstep.raft.admin.api.Members;
+import dev.lockstep.raft.admin.api.Outage;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -118,21 +120,52 @@ final class ClusterSafety {
             tolerated = 0;
         }
         Coverage coverage = Coverage.of(reports, groups.keySet(), names, errors.keySet());
-        return new ClusterInfo(
-                cluster,
-                self,
-                groups.size(),
-                unavailable,
-                tolerated,
-                reason + coverage.caveat(),
-                names.stream().map(node -> node(node, errors, coverage)).toList(),
-                elections(),
-                coverage.closed().size(),
-                coverage.unreported(),
-                coverage.unasked(),
-                groups.isEmpty() || names.stream().allMatch(node -> zones.apply(node) == null)
-                        ? null
-                        : ZoneVerdicts.of(groups, zones));
+        ClusterInfo info =
+                new ClusterInfo(
+                        cluster,
+                        self,
+                        groups.size(),
+                        unavailable,
+                        tolerated,
+                        reason + coverage.caveat(),
+                        names.stream().map(node -> node(node, errors, coverage)).toList(),
+                        elections(),
+                        coverage.closed().size(),
+                        coverage.unreported(),
+                        coverage.unasked(),
+                        groups.isEmpty()
+                                        || names.stream()
+                                                .allMatch(node -> zones.apply(node) == null)
+                                ? null
+                                : ZoneVerdicts.of(groups, zones));
+        return info.withOutage(outage(info));
+    }
+
+    private @Nullable Outage outage(ClusterInfo info) {
+        OutageAnalysis analysis = new OutageAnalysis(info);
+        if (info.unavailableGroups() > 0) {
+            Map<String, Map<String, ReplicaState>> replicas = byGroup(reports);
+            groups.forEach(
+                    (group, safety) -> {
+                        if (safety.tolerated() == GroupSafety.UNAVAILABLE) {
+                            Map<String, Members> reported = new HashMap<>();
+                            Map<String, ReplicaState> all = replicas.get(group);
+                            if (all != null) {
+                                conflicts
+                                        .ofPrevailingHistory(group, all)
+                                        .forEach(
+                                                (node, state) -> {
+                                                    Members members = state.members();
+                                                    if (members != null) {
+                                                        reported.put(node, members);
+                                                    }
+                                                });
+                            }
+                            analysis.addUnavailable(group, reported, safety.voters());
+                        }
+                    });
+        }
+        return analysis.outage();
     }
 
     private ClusterNode node(String node, Map<String, String> errors, Coverage coverage) {

@@ -8,9 +8,13 @@ import dev.lockstep.raft.admin.api.OptionDifference;
 import dev.lockstep.raft.admin.api.OptionsInfo;
 import dev.lockstep.raft.model.HostFinding;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** The checks that no host can make alone: whether the nodes respond and agree. */
@@ -18,7 +22,16 @@ public final class ClusterChecks {
     /** The checks whose findings depend on a comparison. */
     public static final List<String> NAMES = List.of("clock", "versions", "options", "backup");
 
+    static final String NO_QUORUM = " no leader with a quorum";
+
     private static final int MAX_DIFFERENCES = 20;
+    private static final Pattern VERSION = Pattern.compile("\\d{1,9}(\\.\\d{1,9})*");
+
+    /** Oldest first. A qualifier such as SNAPSHOT precedes its release. */
+    private static final Comparator<String> VERSION_ORDER =
+            Comparator.comparing(ClusterChecks::numbers, Arrays::compare)
+                    .thenComparing(version -> !version.contains("-"))
+                    .thenComparing(Comparator.naturalOrder());
 
     private ClusterChecks() {}
 
@@ -44,8 +57,7 @@ public final class ClusterChecks {
                 .forEach(node -> out.add(node, ok("nodes", "the admin endpoint responds")));
         String start =
                 "Start the node if it is down; otherwise make its admin endpoint"
-                        + " reachable from the other nodes. 'lockstep status' shows the"
-                        + " effect on the quorum.";
+                        + " reachable from the other nodes.";
         cluster.missing()
                 .forEach(
                         (node, reason) -> {
@@ -66,7 +78,7 @@ public final class ClusterChecks {
                     HostFinding.critical(
                             "ready",
                             (unavailable == 1 ? "1 group has" : unavailable + " groups have")
-                                    + " no leader with a quorum",
+                                    + NO_QUORUM,
                             "A majority of the voters must run and reach each other,"
                                     + " including a full replica with the latest writes. Follow"
                                     + " the other findings, and start any voter that is down."));
@@ -74,7 +86,7 @@ public final class ClusterChecks {
     }
 
     private static void versions(ClusterFacts cluster, Findings out) {
-        Map<String, List<String>> byVersion = new TreeMap<>();
+        Map<String, List<String>> byVersion = new TreeMap<>(VERSION_ORDER);
         cluster.versions()
                 .forEach(
                         (node, version) ->
@@ -103,6 +115,13 @@ public final class ClusterChecks {
                                 out.add(node, notChecked("versions", reason));
                             }
                         });
+    }
+
+    private static int[] numbers(String version) {
+        Matcher matcher = VERSION.matcher(version);
+        return matcher.lookingAt()
+                ? Arrays.stream(matcher.group().split("\\.")).mapToInt(Integer::parseInt).toArray()
+                : new int[0];
     }
 
     private static void options(ClusterFacts cluster, Findings out) {

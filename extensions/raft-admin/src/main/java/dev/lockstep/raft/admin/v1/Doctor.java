@@ -3,9 +3,11 @@ package dev.lockstep.raft.admin.v1;
 import dev.lockstep.raft.admin.api.ClusterInfo;
 import dev.lockstep.raft.admin.api.ClusterNode;
 import dev.lockstep.raft.admin.api.Diagnosis;
+import dev.lockstep.raft.admin.api.Finding;
 import dev.lockstep.raft.admin.api.NodeInfo;
 import dev.lockstep.raft.admin.cluster.ClusterSurvey;
 import dev.lockstep.raft.admin.cluster.PeerClient;
+import dev.lockstep.raft.admin.doctor.Causes;
 import dev.lockstep.raft.admin.doctor.ClusterChecks;
 import dev.lockstep.raft.admin.doctor.ClusterFacts;
 import dev.lockstep.raft.admin.doctor.Comparisons;
@@ -73,7 +75,12 @@ final class Doctor {
                                                     addAll(all, node, NodeFindings.unknown(why));
                                                 }
                                             });
-                            return new Diagnosis(cluster.cluster(), cluster.node(), all.toList());
+                            List<Finding> findings = all.toList();
+                            return new Diagnosis(
+                                    cluster.cluster(),
+                                    cluster.node(),
+                                    findings,
+                                    Causes.of(cluster, findings));
                         },
                         executor);
     }

@@ -2,14 +2,15 @@
 
 /**
  * @typedef {{cluster: string, node: string, groups: number, unavailableGroups: number, failuresTolerated: number,
- *   reason: string, nodes: ClusterNode[], elections: Election[]}} ClusterInfo
+ *   reason: string, nodes: ClusterNode[], elections: Election[], outage?: Outage}} ClusterInfo
+ * @typedef {{headline: string, advice: string}} Outage
  * @typedef {{node: string, endpoint?: string, state: string, error?: string, safeToStop: boolean, reason: string,
  *   voterIn: number, learnerIn: number, lagEntries: number, zone?: string, info?: NodeInfo}} ClusterNode
  * @typedef {{live: boolean, ready: boolean, problems: string[], draining: boolean, disk: string, groups: number,
  *   leading: number, onlyGroup?: GroupInfo, connectedPeers: string[], activity: Activity, faults: FaultInfo[],
  *   snapshotTransfers: TransferInfo[], memory?: MemoryInfo, pendingGroups?: string[], findings?: object[]}} NodeInfo
  * @typedef {{check: string, severity: string, nodes: string[], code?: string, group?: string, message: string,
- *   remedy?: string}} Finding
+ *   remedy?: string, consequences?: Finding[]}} Finding
  * @typedef {{limitBytes: number, usedBytes: number, bytesByUse: Record<string, number>,
  *   quotas: QuotaInfo[]}} MemoryInfo
  * @typedef {{group: string, name: string, usedBytes: number, limitBytes: number}} QuotaInfo

@@ -76,6 +76,7 @@ function patch(target, source) {
   const wanted = [...source.childNodes];
   wanted.forEach((next, index) => {
     const old = target.childNodes[index];
+    if (old instanceof HTMLDetailsElement && next instanceof HTMLDetailsElement) next.open = old.open;
     if (!old) target.append(next);
     else if (!old.cloneNode().isEqualNode(next.cloneNode())) old.replaceWith(next);
     else if (old instanceof Element && next instanceof Element) patch(old, next);

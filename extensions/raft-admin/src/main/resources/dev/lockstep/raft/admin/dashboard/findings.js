@@ -7,7 +7,7 @@ import { groupLink, plural, words } from './format.js';
 
 const POLL_MILLIS = 5000;
 
-/** @type {Record<string, import('./dom.js').Tone>} worst first */
+/** @type {Record<string, import('./dom.js').Tone>} */
 const TONES = { CRITICAL: 'bad', WARNING: 'warn', NOT_CHECKED: 'plain' };
 
 /** @type {(message: string) => Finding[]} */
@@ -18,8 +18,17 @@ let askedAt = 0;
 let askedFor = '';
 let asking = false;
 
-/** Returns the latest findings other than passed checks, worst first. */
+/** Returns the latest causes, worst first, and then the checks that could not run. */
 export const findings = () => latest;
+
+/**
+ * Counts a check once, however many nodes it could not run on, as `lockstep status` does.
+ * @param {Finding[]} all
+ */
+export function uncheckedCount(all) {
+  const checks = new Set(all.filter(({ severity }) => severity === 'NOT_CHECKED').map(({ check }) => check));
+  return checks.size ? `${plural(checks.size, 'check')} could not run` : '';
+}
 
 /**
  * Runs the checks again if they are old or a node's state has changed. They ask every node, so they run less often
@@ -31,9 +40,14 @@ export async function refreshFindings({ nodes, unavailableGroups }) {
   if (asking || (states === askedFor && Date.now() - askedAt < POLL_MILLIS)) return;
   [asking, askedFor, askedAt] = [true, states, Date.now()];
   try {
-    /** @type {{findings: Finding[]}} */
+    /** @type {{findings: Finding[], causes?: {finding: Finding, consequences: Finding[]}[]}} */
     const diagnosis = await get('doctor');
-    latest = Object.keys(TONES).flatMap(severity => diagnosis.findings.filter(each => each.severity === severity));
+    /** @param {string} severity */
+    const having = severity => diagnosis.findings.filter(each => each.severity === severity);
+    // Behind a balancer, a node before 0.10 may respond.
+    const alarms = diagnosis.causes?.map(({ finding, consequences }) => ({ ...finding, consequences }))
+      ?? ['CRITICAL', 'WARNING'].flatMap(having);
+    latest = [...alarms, ...having('NOT_CHECKED')];
   } catch (error) {
     latest = notChecked(`The checks could not run (${error.message}).`);
   } finally {
@@ -46,15 +60,37 @@ export function showFindings() {
   const unchecked = latest.filter(({ severity }) => severity === 'NOT_CHECKED');
   show('findings', ...(alarms.length ? alarms.map(describe) : [note('The checks that ran found no problem.')]));
   byId('unchecked').hidden = unchecked.length === 0;
-  show('unchecked-count', `${plural(unchecked.length, 'check')} could not run`);
-  show('unchecked-list', ...unchecked.map(describe));
+  show('unchecked-count', uncheckedCount(unchecked));
+  show('unchecked-list', ...byReason(unchecked).map(describe));
+}
+
+/**
+ * Merges the checks that could not run for the same reason, because a missing node affects most of them.
+ * @param {Finding[]} unchecked
+ */
+function byReason(unchecked) {
+  /** @type {Map<string, Finding>} */
+  const merged = new Map();
+  for (const finding of unchecked) {
+    const key = JSON.stringify([finding.nodes, finding.message]);
+    merged.set(key, { ...finding, check: [merged.get(key)?.check, finding.check].filter(Boolean).join(', ') });
+  }
+  return [...merged.values()];
 }
 
 /** @param {Finding} finding */
-function describe({ check, severity, message, nodes, code, group, remedy }) {
+function describe({ check, severity, message, nodes, code, group, remedy, consequences = [] }) {
   return html('div', { class: 'fault' },
     html('p', {}, badge(TONES[severity], words(severity)), ' ', html('strong', {}, code ?? check),
       nodes.length ? ` on ${nodes.join(', ')}` : '', ...(group ? [' · ', groupLink(group)] : [])),
     html('p', {}, message),
-    ...(remedy ? [note(`Remedy: ${remedy}`)] : []));
+    ...(remedy ? [note(`Remedy: ${remedy}`)] : []),
+    ...(consequences.length ? [fold(consequences)] : []));
+}
+
+/** @param {Finding[]} consequences */
+function fold(consequences) {
+  return html('details', {}, html('summary', { class: 'muted' }, plural(consequences.length, 'consequence')),
+    html('ul', {}, ...consequences.map(({ nodes, message }) =>
+      html('li', {}, nodes.length ? `${nodes.join(', ')}: ${message}` : message))));
 }

@@ -1,5 +1,6 @@
 // The cluster's verdict and the table of nodes.
 import { badge, html, note, notice, show, table } from './dom.js';
+import { uncheckedCount } from './findings.js';
 import { UNKNOWN, bytes, count, nodeLink, plural, roleBadge } from './format.js';
 
 /** @typedef {import('./api.js').ClusterInfo} ClusterInfo */
@@ -14,16 +15,23 @@ export function showNodes(cluster, findings) {
   const counts = [
     tally(findings, 'CRITICAL', 'critical finding'),
     tally(findings, 'WARNING', 'warning'),
-    tally(findings, 'NOT_CHECKED', 'check', ' could not run'),
+    uncheckedCount(findings),
   ];
-  show('verdict', notice(...verdict(cluster, findings), [totals, ...counts, cluster.reason].filter(Boolean).join(' · ')));
+  const details = [totals, ...counts, cluster.reason].filter(Boolean).join(' · ');
+  const [tone, title] = verdict(cluster, findings);
+  const { outage } = cluster;
+  const banner = notice(tone, outage?.headline ?? title, outage?.advice ?? details);
+  if (outage) banner.append(note(cluster.unavailableGroups > 0 ? details : `${title} · ${details}`));
+  show('verdict', banner);
+  // Only a leader measures lag, and only of a node that it reaches.
+  const hasLeader = cluster.nodes.some(({ info }) => info?.leading > 0);
   show('nodes', table(cluster.nodes, 'No nodes.', [
     ['Node', name],
     ['State', node => badge(...state(node, findings))],
     ['Role', role],
     ['Term', node => count(node.info?.onlyGroup?.term), 'number'],
     ['Applied', node => count(node.info?.onlyGroup?.applied), 'number'],
-    ['Lag (entries)', node => count(node.lagEntries), 'number'],
+    ['Lag (entries)', node => (hasLeader && node.state !== 'DOWN' ? count(node.lagEntries) : UNKNOWN), 'number'],
     ['Memory', memory],
     ['Fullest quota', quota, 'number'],
     ['Safe to stop', node => (node.safeToStop ? 'Yes' : 'No')],
@@ -31,10 +39,10 @@ export function showNodes(cluster, findings) {
   ]));
 }
 
-/** @type {(findings: Finding[], severity: string, noun: string, suffix?: string) => string} */
-function tally(findings, severity, noun, suffix = '') {
+/** @type {(findings: Finding[], severity: string, noun: string) => string} */
+function tally(findings, severity, noun) {
   const total = findings.filter(finding => finding.severity === severity).length;
-  return total ? plural(total, noun) + suffix : '';
+  return total ? plural(total, noun) : '';
 }
 
 /** @param {ClusterNode} node */
@@ -74,7 +82,7 @@ function verdict({ groups, unavailableGroups, failuresTolerated, nodes }, findin
 
 /** @type {(node: ClusterNode, all: Finding[]) => Condition} */
 function state({ node, state, error, info }, all) {
-  if (!info) return state === 'DOWN' ? ['bad', 'Down'] : ['warn', 'No report'];
+  if (!info) return state === 'DOWN' ? ['bad', 'Down or cut off'] : ['warn', 'No report'];
   const findings = all.filter(({ nodes }) => nodes.includes(node));
   if (has(findings, 'CRITICAL')) return ['bad', 'Critical'];
   if (info.draining) return ['plain', 'Draining'];

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.admin.api.Activity;
 import dev.lockstep.raft.admin.api.ClusterInfo;
 import dev.lockstep.raft.admin.api.ClusterNode;
+import dev.lockstep.raft.admin.api.FaultInfo;
 import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.NodeInfo;
+import dev.lockstep.raft.admin.api.Outage;
 import dev.lockstep.raft.admin.api.ZoneRisk;
 import dev.lockstep.raft.admin.api.ZoneSafety;
 import java.util.HashMap;
@@ -28,6 +30,7 @@ class ClusterSafetyTest {
     private final Set<String> cutLinks = new TreeSet<>();
     private Map<String, GroupSafety> earlier = Map.of();
     private final Map<String, String> zones = new TreeMap<>();
+    private final Map<String, List<FaultInfo>> faults = new TreeMap<>();
     private Set<String> removed = Set.of();
 
     @Test
@@ -371,6 +374,69 @@ class ClusterSafetyTest {
         assertThat(expect(0, "c").unaskedNodes()).containsExactly("d", "spare");
     }
 
+    @Test
+    void outageSaysHowManyOfFiveVotersToStart() {
+        group("g", voters("abcde"), "a");
+        assertThat(outage().advice()).startsWith("Start any 2 of them to restore service.");
+        group("g", voters("abcde"), "ab");
+        assertThat(outage().headline())
+                .isEqualTo(
+                        "c, d and e are down or cut off from a. Group g cannot serve without them.");
+        assertThat(outage().advice()).startsWith("Start one of them to restore service.");
+    }
+
+    @Test
+    void outageDoesNotPromiseThatAWitnessIsEnough() {
+        group("g", members("abc", "", "", "c"), "a");
+        assertThat(outage().advice()).startsWith("Start b to restore service.");
+        hosts.clear();
+        put("a", "g", state(2, null, false, members("abc", "", "", "a"), ""));
+        assertThat(outage().advice()).startsWith("Start b and c to restore service.");
+    }
+
+    @Test
+    void outageNamesTheNodesThatRestoreEveryGroup() {
+        group("g", voters("abc"), "a");
+        group("h", voters("acd"), "a");
+        assertThat(outage().advice()).startsWith("Start c to restore service.");
+        group("i", voters("ae"), "a");
+        assertThat(outage().advice()).startsWith("Start c and e to restore service.");
+    }
+
+    @Test
+    void outageDoesNotCountOnAVoterThatHasHaltedOrLostItsData() {
+        put("a", "g", state(2, null, false, voters("abcde"), ""));
+        put("b", "g", state(0, null, false, null, ""));
+        assertThat(outage().advice())
+                .startsWith("Start any 2 of them")
+                .contains("b runs, but has not opened group g or has lost its data");
+
+        put("b", "g", state(2, null, false, voters("abcde"), ""));
+        faults.put(
+                "b",
+                List.of(new FaultInfo("STATE_MACHINE_FAILED", "g", "failed", "fix", true, 0, 1)));
+        assertThat(outage().advice())
+                .startsWith("Start any 2 of them")
+                .contains("b runs, but has the fault STATE_MACHINE_FAILED");
+
+        hosts.clear();
+        put("b", "g", state(2, null, false, voters("bc"), ""));
+        earlier = Map.of();
+        assertThat(outage().advice()).startsWith("Start c, though that alone may not be enough.");
+    }
+
+    @Test
+    void electionIsNotBlamedOnADeadMinority() {
+        put("a", "g", state(2, null, false, voters("abc"), ""));
+        put("b", "g", state(2, null, false, voters("abc"), ""));
+        assertThat(outage().headline()).endsWith("1 group has no confirmed leader with a quorum.");
+        assertThat(outage().blocking()).isEmpty();
+    }
+
+    private Outage outage() {
+        return expect(0, "").outage();
+    }
+
     private ClusterInfo expect(int tolerated, String safeToStop) {
         Map<String, NodeReport> reports = new TreeMap<>();
         hosts.forEach(
@@ -400,7 +466,7 @@ class ClusterSafetyTest {
                                     null,
                                     peers,
                                     new Activity(0, 0, 0, null, null),
-                                    List.of(),
+                                    faults.getOrDefault(node, List.of()),
                                     List.of(),
                                     List.of());
                     reports.put(

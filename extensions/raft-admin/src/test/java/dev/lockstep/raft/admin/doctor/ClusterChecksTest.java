@@ -91,6 +91,8 @@ class ClusterChecksTest {
         warns("options", "n1=1s, n2=2s");
         versions.put("n2", "1.1");
         warns("versions", "1.0 on n1; 1.1 on n2");
+        versions.putAll(Map.of("n1", "0.10.0", "n2", "0.9.0", "n3", "0.10.0-SNAPSHOT"));
+        warns("versions", "0.9.0 on n2; 0.10.0-SNAPSHOT on n3; 0.10.0 on n1");
     }
 
     @Test
