@@ -15,12 +15,19 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -37,12 +44,24 @@ class ProxiedClientTest {
     /** Some proxies need the five bytes of a TLS record's header to rule that protocol out. */
     private static final int DETECTION_BYTES = 5;
 
+    private static final int HEADER_BYTES = 8;
+
+    /** Counts as silence, but is too short for a redial. */
+    private static final Duration PAUSE = Duration.ofMillis(1100);
+
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final List<Socket> accepted = new CopyOnWriteArrayList<>();
+    private final Map<Socket, AtomicLong> relayedBytes = new ConcurrentHashMap<>();
     @TempDir Path directory;
     private TestCluster cluster;
     private ServerSocket proxy;
     private volatile String backend = "n1";
+
+    /** Gives the backends of the next connections, before {@link #backend} applies. */
+    private final Queue<String> nextBackends = new ConcurrentLinkedQueue<>();
+
+    /** Completes when a frozen host's connections carry data again. */
+    private final Map<String, CompletableFuture<Void>> frozen = new ConcurrentHashMap<>();
 
     @BeforeEach
     void start() throws IOException {
@@ -53,6 +72,7 @@ class ProxiedClientTest {
     @AfterEach
     void stop() throws IOException {
         proxy.close();
+        frozen.keySet().forEach(this::thaw);
         cluster.close();
         threads.shutdown();
     }
@@ -81,22 +101,99 @@ class ProxiedClientTest {
                             while (true) {
                                 Socket client = proxy.accept();
                                 accepted.add(client);
-                                Address to = backends.get(backend);
-                                var unusedRelay = threads.submit(() -> relay(client, to));
+                                String node =
+                                        Objects.requireNonNullElse(nextBackends.poll(), backend);
+                                Address to = backends.get(node);
+                                var unusedRelay = threads.submit(() -> relay(client, node, to));
                             }
                         });
     }
 
-    private long relay(Socket client, Address to) throws IOException {
+    private Void relay(Socket client, String node, Address to) throws IOException {
         byte[] first = client.getInputStream().readNBytes(DETECTION_BYTES);
         try (client;
                 Socket host = new Socket(to.host(), to.port())) {
             host.getOutputStream().write(first);
-            var unused =
-                    threads.submit(
-                            () -> host.getInputStream().transferTo(client.getOutputStream()));
-            return client.getInputStream().transferTo(host.getOutputStream());
+            var unused = threads.submit(() -> copy(host, client, node));
+            return copy(client, host, node);
         }
+    }
+
+    private Void copy(Socket from, Socket to, String node) throws IOException {
+        byte[] bytes = new byte[8192];
+        for (int n = from.getInputStream().read(bytes);
+                n >= 0;
+                n = from.getInputStream().read(bytes)) {
+            frozen.getOrDefault(node, CompletableFuture.completedFuture(null)).join();
+            relayed(from).addAndGet(n);
+            to.getOutputStream().write(bytes, 0, n);
+        }
+        return null;
+    }
+
+    private AtomicLong relayed(Socket from) {
+        return relayedBytes.computeIfAbsent(from, socket -> new AtomicLong());
+    }
+
+    private void freeze(String node) {
+        frozen.put(node, new CompletableFuture<>());
+    }
+
+    private void thaw(String node) {
+        frozen.remove(node).complete(null);
+    }
+
+    /** The new host is no better than the silent one: both follow the same leader. */
+    @Test
+    void leavesASilentFollowerBeforeItsConnectionTimesOut() throws IOException {
+        serveThroughProxy();
+        cluster.local("n1").propose(X).join();
+        String leader = cluster.local("n1").status().leader().value();
+        List<String> followers =
+                cluster.hosts.keySet().stream().filter(node -> !node.equals(leader)).toList();
+        backend = followers.get(0);
+        GroupClient group = cluster.remote(seeded(address()));
+        group.propose(X).join();
+
+        freeze(followers.get(0));
+        backend = followers.get(1);
+
+        assertThat(group.read(Payload.EMPTY, ReadLevel.LINEARIZABLE).join().asLong()).isEqualTo(2);
+        assertThat(accepted).as("a timeout would have reopened the first connection").hasSize(2);
+    }
+
+    @Test
+    void redialsWhileItsFirstConnectionIsNotGreeted() throws IOException {
+        serveThroughProxy();
+        cluster.local("n1").propose(X).join();
+        freeze("n1");
+        nextBackends.add("n1");
+        backend = "n2";
+
+        var unused = cluster.remote(seeded(address())).read(Payload.EMPTY);
+
+        until(() -> accepted.size() > 1);
+        thaw("n1");
+        // Only a client that still waits on the first connection completes its handshake there.
+        until(() -> relayed(accepted.get(0)).get() > HEADER_BYTES - DETECTION_BYTES);
+    }
+
+    @Test
+    void repeatedBriefPausesOpenNoConnection() throws IOException {
+        serveThroughProxy();
+        GroupClient group = cluster.remote(seeded(address()));
+        group.propose(X).join();
+
+        for (int i = 0; i < 4; i++) {
+            freeze("n1");
+            long endNanos = System.nanoTime() + PAUSE.toNanos();
+            CompletableFuture<?> write = group.propose(X);
+            until(() -> System.nanoTime() - endNanos > 0);
+            thaw("n1");
+            write.join();
+        }
+
+        assertThat(accepted).hasSize(1);
     }
 
     @Test

@@ -344,11 +344,11 @@ public final class ClientRuntime {
     /**
      * Returns the address of a further connection, for a group that has had no leader on the first
      * one, or null if none is due. All such groups share it, and it changes every few seconds. The
-     * first connection stays, because other groups may use it.
+     * first connection stays, because other groups may use it. It need not have completed its
+     * handshake, because a balancer may have sent it to a silent host.
      */
     @Nullable Address redial(Address address, long leaderlessMillis) {
-        Connection first = connections.get(address);
-        return leaderlessMillis < redialMillis || first == null || !first.isReady()
+        return leaderlessMillis < redialMillis
                 ? null
                 : new Address(
                         address.host(), address.port(), address.ip(), ageMillis / redialMillis);

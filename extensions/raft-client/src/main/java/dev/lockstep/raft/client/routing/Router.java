@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * Otherwise all known hosts are, and the best wins: the leader of the latest term, else a follower
  * (which forwards), else a leaderless replica (which serves local reads). A client that has had to
  * settle for a follower probes the others only now and then, so that it holds one connection, not
- * one per host. An address that may be a load balancer's is dialled again while it offers no
- * leader. Runs on the event loop.
+ * one per host. An address that may be a load balancer's is dialled again while it is silent or
+ * offers no leader. Runs on the event loop.
  */
 final class Router {
     private static final long MIN_PROBE_MILLIS = 20;
@@ -162,8 +162,8 @@ final class Router {
     void tick(long elapsedMillis) {
         waitMillis -= elapsedMillis;
         pauseMillis -= elapsedMillis;
-        leaderlessMillis =
-                target != null && isCurrent(target) ? 0 : leaderlessMillis + elapsedMillis;
+        boolean offersLeader = target != null && isCurrent(target) && !target.isSilent();
+        leaderlessMillis = offersLeader ? 0 : leaderlessMillis + elapsedMillis;
         if (waitMillis > 0) {
             return;
         }
@@ -326,11 +326,19 @@ final class Router {
                     && (best.state() != view.state() || best.term() != view.term())) {
                 suspect();
             }
-        } else if (best == null || view.isBetterThan(best)) {
+        } else if (best == null || view.isBetterThan(best) || replacesSilentTarget(connection)) {
             target = connection;
             pauseMillis = 0;
             listener.targetChanged();
         }
+    }
+
+    /** Only a redial qualifies, because it shows that the silence is more than a brief pause. */
+    private boolean replacesSilentTarget(Connection connection) {
+        return connection.address().dial() != 0
+                && target != null
+                && target.isSilent()
+                && isCurrent(connection);
     }
 
     /**
