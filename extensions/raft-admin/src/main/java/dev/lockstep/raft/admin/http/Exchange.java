@@ -223,7 +223,9 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
             if (!method.equals(HttpMethod.POST)) {
                 return Response.refusal(405, "BAD_REQUEST", "POST only");
             }
-        } else if (!method.equals(HttpMethod.GET) && !method.equals(HttpMethod.HEAD)) {
+        } else if (!method.equals(HttpMethod.GET)
+                && !method.equals(HttpMethod.HEAD)
+                && !(kind == Route.Kind.PROBE && method.equals(HttpMethod.OPTIONS))) {
             return Response.text(405, "GET and HEAD only\n");
         }
         if (kind == Route.Kind.DOWNLOAD && !http.protocolVersion().equals(HttpVersion.HTTP_1_1)) {

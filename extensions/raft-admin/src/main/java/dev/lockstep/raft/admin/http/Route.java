@@ -7,7 +7,10 @@ import java.util.function.Function;
 public record Route(Kind kind, Function<Request, CompletableFuture<Response>> handler) {
     /** Determines a route's method, access checks and share of the connections. */
     public enum Kind {
-        /** A GET under any host name, which is never refused for load. */
+        /**
+         * A GET, or the OPTIONS of HAProxy's check, under any host name. It is never refused for
+         * load.
+         */
         PROBE(Integer.MAX_VALUE),
         /** A GET without credentials. */
         READ(128),

@@ -85,6 +85,19 @@ class HttpServerTest {
     }
 
     @Test
+    void probesAnswerOptionsLikeGetEvenWithoutAHostHeader() throws IOException {
+        start();
+        route("/ready", Route.Kind.PROBE, Response.text(503, "not ready\n"));
+        route("/read", Route.Kind.READ, Response.text(200, "status\n"));
+        for (String path : List.of("/live", "/ready")) {
+            assertThat(read(send("OPTIONS " + path + " HTTP/1.0\r\n\r\n")))
+                    .isEqualTo(call("GET " + path, ""));
+        }
+        assertThat(call("OPTIONS /read", "")).startsWith("HTTP/1.1 405");
+        assertThat(call("OPTIONS /change", TOKEN + JSON)).startsWith("HTTP/1.1 405");
+    }
+
+    @Test
     void rejectsMalformedAndOversizedRequests() throws IOException {
         start();
         assertThat(
