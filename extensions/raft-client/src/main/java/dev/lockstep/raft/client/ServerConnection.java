@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.spi.HostIdentity;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -245,6 +246,10 @@ final class ServerConnection extends FrameHandler {
             ServerRuntime.LOG.debug(
                     "Lost the connection of client {}", remote, LogText.escapeMessages(cause));
             close();
+        } else if (cause.getCause() instanceof NotSslRecordException && dispatcher == null) {
+            drop(
+                    "it connected in plaintext, but this port requires TLS. Enable TLS on the client,"
+                            + " and let any proxy pass TLS through");
         } else {
             drop(cause.toString());
         }
@@ -256,7 +261,7 @@ final class ServerConnection extends FrameHandler {
         super.channelInactive(context);
     }
 
-    private void drop(String reason) {
+    void drop(String reason) {
         server.warn("closed the connection of client " + remote + ": " + reason, null);
         close();
     }

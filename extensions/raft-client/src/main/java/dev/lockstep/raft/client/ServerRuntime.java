@@ -192,7 +192,7 @@ final class ServerRuntime {
         }
         ServerConnection connection = new ServerConnection(this, remote);
         connections.add(connection);
-        channel.pipeline().addLast(connection);
+        channel.pipeline().addFirst(new ProxyHeaderCheck(connection::drop)).addLast(connection);
     }
 
     /** Counts a client's new connection, or throws {@link NotDone}. */

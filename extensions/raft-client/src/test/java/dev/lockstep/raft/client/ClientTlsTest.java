@@ -6,12 +6,22 @@ import static dev.lockstep.raft.client.TestCluster.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsOptions;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.math.BigInteger;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
@@ -21,8 +31,10 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.Date;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.Extension;
@@ -35,6 +47,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("slow")
 class ClientTlsTest {
@@ -109,6 +123,54 @@ class ClientTlsTest {
         until(() -> cluster.hosts.get("n1").status().toString().contains("CN=billing"));
         assertThat(cluster.hosts.get("n1").status().toString())
                 .contains("PEER_AUTH_FAILED", "isn't trusted");
+    }
+
+    @Test
+    void clientSendsTheNameThatItDials() throws Exception {
+        try (ServerSocket proxy = new ServerSocket(0, 5, InetAddress.getByName("localhost"))) {
+            var unused =
+                    cluster.remote(seeded("localhost:" + proxy.getLocalPort()).tls(peerCa))
+                            .propose(X);
+            try (Socket client = proxy.accept()) {
+                DataInputStream in = new DataInputStream(client.getInputStream());
+                in.skipNBytes(3);
+                assertThat(
+                                new String(
+                                        in.readNBytes(in.readUnsignedShort()),
+                                        StandardCharsets.ISO_8859_1))
+                        .contains("localhost");
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "false, 50524f585920554e4b4e4f574e0d0a, 'PROXY protocol, version 1'",
+        "true, 50524f585920554e4b4e4f574e0d0a, 'PROXY protocol, version 1'",
+        "false, 0d0a0d0a000d0a515549540a20000000, 'PROXY protocol, version 2'",
+        "true, 0d0a0d0a000d0a515549540a20000000, 'PROXY protocol, version 2'",
+        "true, 0000001501020304, 'in plaintext, but this port requires TLS'"
+    })
+    void logNamesAWrongProtocol(boolean tls, String hex, String cause) throws Exception {
+        ClientServer.Builder server = ClientServer.builder();
+        Address port =
+                Address.parse(
+                        cluster.serve("n1", tls ? server.tls(host.withTrusted(clientCa)) : server));
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.list = new CopyOnWriteArrayList<>();
+        lines.start();
+        Logger log = (Logger) ServerRuntime.LOG;
+        Level before = log.getLevel();
+        log.setLevel(Level.WARN);
+        log.addAppender(lines);
+        try (Socket client = new Socket(port.host(), port.port())) {
+            client.getOutputStream().write(HexFormat.of().parseHex(hex));
+            until(() -> !lines.list.isEmpty());
+            assertThat(lines.list.get(0).getFormattedMessage()).contains(cause).doesNotContain(hex);
+        } finally {
+            log.detachAppender(lines);
+            log.setLevel(before);
+        }
     }
 
     @Test

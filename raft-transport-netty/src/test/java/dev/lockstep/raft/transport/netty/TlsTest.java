@@ -5,14 +5,23 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
+import dev.lockstep.raft.transport.netty.platform.TransportLog;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+import java.io.DataInputStream;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -20,7 +29,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HexFormat;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
 import javax.net.ssl.SSLException;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.junit.jupiter.api.AfterEach;
@@ -30,6 +41,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Who can't prove by a certificate that it is the node that it says is refused, by name. */
@@ -198,6 +211,51 @@ class TlsTest extends LeakChecked {
         TestHost n2 = start("n2", null);
         assertRefused(n1, n2, "does not use TLS, but", "in plaintext");
         assertRefused(n2, n1, "requires TLS", "with TLS");
+    }
+
+    @Test
+    @Tag("slow")
+    void peerSendsTheNameThatItDials() throws Exception {
+        try (ServerSocket proxy = RawPeer.listen()) {
+            net.name("n2", (InetSocketAddress) proxy.getLocalSocketAddress());
+            start("n1", authority.issue("n1"));
+            try (Socket peer = proxy.accept()) {
+                DataInputStream in = new DataInputStream(peer.getInputStream());
+                in.skipNBytes(3);
+                assertThat(
+                                new String(
+                                        in.readNBytes(in.readUnsignedShort()),
+                                        StandardCharsets.ISO_8859_1))
+                        .contains("n2.test");
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @Tag("slow")
+    @CsvSource({
+        "false, 50524f585920554e4b4e4f574e0d0a, 'PROXY protocol, version 1'",
+        "true, 0d0a0d0a000d0a515549540a20000000, 'PROXY protocol, version 2'",
+        "true, 0000001501020304, 'in plaintext, but this port requires TLS'"
+    })
+    void logNamesAWrongProtocol(boolean tls, String hex, String cause) throws Exception {
+        TestHost n1 = start("n1", tls ? authority.issue("n1") : null);
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.list = new CopyOnWriteArrayList<>();
+        lines.start();
+        Logger log = (Logger) TransportLog.LOG;
+        Level before = log.getLevel();
+        log.setLevel(Level.WARN);
+        log.addAppender(lines);
+        try (RawPeer other = RawPeer.dial(n1.address())) {
+            other.send(HexFormat.of().parseHex(hex));
+            other.awaitEnd();
+            assertThat(lines.list).anyMatch(line -> line.getFormattedMessage().contains(cause));
+            assertThat(n1.refusals).isEmpty();
+        } finally {
+            log.detachAppender(lines);
+            log.setLevel(before);
+        }
     }
 
     @Test

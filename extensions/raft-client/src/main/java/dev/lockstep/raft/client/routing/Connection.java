@@ -11,11 +11,13 @@ import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.transport.netty.platform.SocketBackend;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
+import dev.lockstep.raft.transport.netty.tls.ServerName;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -232,8 +234,10 @@ final class Connection extends FrameHandler {
                                     @Override
                                     protected void initChannel(Channel channel) {
                                         if (tls != null) {
-                                            channel.pipeline()
-                                                    .addLast(tls.handler(channel, loop.tlsWork()));
+                                            SslHandler handler =
+                                                    tls.handler(channel, loop.tlsWork());
+                                            ServerName.send(handler.engine(), address.host());
+                                            channel.pipeline().addLast(handler);
                                         }
                                         channel.pipeline().addLast(Connection.this);
                                     }
@@ -472,14 +476,18 @@ final class Connection extends FrameHandler {
                 && mustUseTls
                 && !mayBeLate
                 && cause.getCause() instanceof SSLException failure) {
-            String reason = String.valueOf(failure.getMessage());
+            String reason =
+                    failure instanceof NotSslRecordException
+                            ? "the host responded in plaintext"
+                            : String.valueOf(failure.getMessage());
             String detail = failure.getCause() == null ? null : failure.getCause().getMessage();
             refuse(
                     "the TLS handshake failed: "
                             + reason
                             + (detail == null || reason.contains(detail) ? "" : " (" + detail + ")")
                             + ". Check the certificates and trusted CAs of both ends, and that"
-                            + " this is a client port, not a peer port");
+                            + " this is a client port, not a peer port. A proxy must pass TLS through,"
+                            + " and can route it only by a DNS name");
         } else {
             close(welcome == null ? cause + CHECK_PORT : cause.toString());
         }

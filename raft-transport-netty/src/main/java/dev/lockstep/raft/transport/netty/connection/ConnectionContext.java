@@ -14,6 +14,7 @@ import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
 import dev.lockstep.raft.transport.netty.platform.Nonces;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
+import dev.lockstep.raft.transport.netty.tls.ServerName;
 import dev.lockstep.raft.transport.netty.tls.TlsManager;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -140,12 +141,19 @@ final class ConnectionContext {
     }
 
     /** Adds mismatch detection and, if it is certain to be used, TLS to a new pipeline. */
-    void secure(Channel channel, boolean dials) {
-        if (!dials) {
-            channel.pipeline().addLast(new TlsMismatchDetector(this));
+    void secureInbound(Channel channel) {
+        channel.pipeline().addLast(new TlsMismatchDetector(this));
+        if (!acceptsPlaintext) {
+            channel.pipeline().addLast(tlsHandler(channel, false));
         }
-        if (dials ? dialsTls : !acceptsPlaintext) {
-            channel.pipeline().addLast(tlsHandler(channel, dials));
+    }
+
+    /** Adds TLS to a new pipeline if this host dials with it. */
+    void secureOutbound(Channel channel, String peerHost) {
+        if (dialsTls) {
+            SslHandler handler = tlsHandler(channel, true);
+            ServerName.send(handler.engine(), peerHost);
+            channel.pipeline().addLast(handler);
         }
     }
 

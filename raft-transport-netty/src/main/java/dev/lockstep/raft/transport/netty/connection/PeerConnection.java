@@ -311,8 +311,12 @@ abstract class PeerConnection extends FrameReader {
             return;
         }
         NodeId other = peer();
-        if (isHandshakeFinished() || (other == null && cause instanceof NotSslRecordException)) {
+        if (isHandshakeFinished()) {
             malformed(ctx, LogText.reason(cause));
+            return;
+        }
+        if (other == null && cause instanceof NotSslRecordException) {
+            malformed(ctx, "it connected in plaintext, but this port requires TLS");
             return;
         }
         String where = remote(ctx.channel());

@@ -281,7 +281,7 @@ final class PeerLink implements OutboundConnection.Listener {
                                 new ChannelInitializer<>() {
                                     @Override
                                     protected void initChannel(Channel opened) {
-                                        host.secure(opened, true);
+                                        host.secureOutbound(opened, address.host());
                                         opened.pipeline().addLast(connection);
                                     }
                                 })

@@ -3,21 +3,27 @@ package dev.lockstep.raft.transport.netty.connection;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
+import dev.lockstep.raft.transport.netty.platform.ProxyHeader;
+import dev.lockstep.raft.transport.netty.platform.TransportLog;
 import dev.lockstep.raft.transport.netty.tls.TlsManager;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Detects from the first byte of an inbound connection that only one side uses TLS, and responds
  * with a plaintext refusal. A plaintext peer can read it, and a TLS peer sees that this host has no
  * TLS. If both sides agree, the handler removes itself. On a host that accepts both, it first adds
- * TLS if the peer uses it.
+ * TLS if the peer uses it. It also reports the PROXY protocol, and a remote client without TLS.
  */
 final class TlsMismatchDetector extends ChannelInboundHandlerAdapter {
     private static final int TLS_HANDSHAKE = 22;
     private static final int PLAINTEXT = HandshakeFrames.magic()[0];
+
+    /** The highest byte of the length of a remote client's first frame. */
+    private static final int PLAINTEXT_CLIENT = 0;
 
     private final ConnectionContext host;
     private boolean refused;
@@ -30,8 +36,13 @@ final class TlsMismatchDetector extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf in = (ByteBuf) message;
         boolean isTls = host.tls != null;
+        String problem = refused ? null : problemOfNonPeer(in);
         if (refused) {
             in.release();
+        } else if (problem != null) {
+            refused = true;
+            in.release();
+            drop(ctx, problem);
         } else if (isTls && host.acceptsPlaintext) {
             if (in.getByte(in.readerIndex()) == TLS_HANDSHAKE) {
                 ctx.pipeline().addAfter(ctx.name(), null, host.tlsHandler(ctx.channel(), false));
@@ -49,6 +60,26 @@ final class TlsMismatchDetector extends ChannelInboundHandlerAdapter {
             ctx.fireChannelRead(in);
             ctx.pipeline().remove(this);
         }
+    }
+
+    private @Nullable String problemOfNonPeer(ByteBuf first) {
+        if (!host.acceptsPlaintext && first.getByte(first.readerIndex()) == PLAINTEXT_CLIENT) {
+            return "it connected in plaintext, but this port requires TLS. If it is a remote client,"
+                    + " give it the address of the client port";
+        }
+        return ProxyHeader.problemOf(first);
+    }
+
+    private void drop(ChannelHandlerContext ctx, String problem) {
+        host.counters.malformed.increment();
+        String format = "{}: closed a connection from {} to the peer port: {}";
+        String where = PeerConnection.remote(ctx.channel());
+        if (host.protocolErrors.tryAcquire()) {
+            TransportLog.LOG.warn(format, host.self.node(), where, problem);
+        } else {
+            TransportLog.LOG.debug(format, host.self.node(), where, problem);
+        }
+        PeerConnection.abort(ctx);
     }
 
     private void refuse(ChannelHandlerContext ctx, String how, String instead) {

@@ -182,7 +182,7 @@ public final class TransportRuntime {
                                     @Override
                                     protected void initChannel(Channel channel) {
                                         accepted.add(channel);
-                                        host.secure(channel, false);
+                                        host.secureInbound(channel);
                                         channel.pipeline()
                                                 .addLast(new InboundConnection(host, links));
                                     }

@@ -50,7 +50,7 @@ class TlsWorkTest extends LeakChecked {
                         tls,
                         work::add,
                         new TransportCounters());
-        host.secure(accepted, false);
+        host.secureInbound(accepted);
         engine = accepted.pipeline().get(SslHandler.class).engine();
 
         EmbeddedChannel dialling = new EmbeddedChannel();
